@@ -1,4 +1,4 @@
-/** `hearsay/react`: hooks that show apps, groups, their files, and what members share. */
+/** `hearsay/react`: React hooks for apps, groups, attachments and shared Yjs types. */
 import { useCallback, useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import type { Observable } from 'rxjs';
 import { expectFunction, expectMethods } from '../base/argument-checks.ts';
@@ -42,23 +42,24 @@ export function useGroup<T>(group: Group<T>): {
   };
 }
 
-/** What a component knows of a file. */
+/** The loading state of an attachment, as {@link useFile} returns it. */
 export interface ShownFile {
-  /** For the `src` of an `<img>`, an `<audio>` or a `<video>`. See `url` of `group.file`. */
+  /** An object URL for the `src` of an `<img>`, an `<audio>` or a `<video>`. See `url` of `group.file`. */
   readonly url: string | undefined;
   readonly loadedBytes: number;
-  /** The number of members that it comes from. 0 while nobody who has it is online. */
+  /** The number of members that the file is loading from. 0 while no member who has it is online. */
   readonly from: number;
   /** Neither a member who is online nor a keeper has the file. Loading waits for somebody who does. */
   readonly isUnavailable?: true | undefined;
-  /** Why it cannot be shown, such as a full disk. */
+  /** The reason why the file cannot be loaded, such as a full disk. */
   readonly error: Error | undefined;
 }
 
 const NOTHING: ShownFile = { url: undefined, loadedBytes: 0, from: 0, error: undefined };
 
 /**
- * Loads a file of a message or a document, and shows how far it is. The component renders again whenever that changes.
+ * Loads an attachment of a message or a document, and reports the progress. The component renders again whenever the
+ * progress changes.
  * @param attachment may be missing, as in a message without a photo
  * @example const { url, loadedBytes } = useFile(trip, data.photo);
  */
@@ -75,7 +76,7 @@ export function useFile<T>(group: Group<T>, attachment: Attachment | undefined):
     const open = async (): Promise<void> => {
       expectGroup(group);
       const found = group.file(attachment);
-      // A step without `isUnavailable` has to clear it.
+      // A progress event without `isUnavailable` must clear that flag.
       const progress = found.progress$.subscribe((step) => show({ isUnavailable: undefined, ...step }));
       stop = () => progress.unsubscribe();
       url = await found.url({ signal: over.signal });
@@ -88,7 +89,7 @@ export function useFile<T>(group: Group<T>, attachment: Attachment | undefined):
       stop();
       if (url !== undefined) URL.revokeObjectURL(url);
     };
-    // The rest of an attachment is new each time that the message is.
+    // `attachment` is no dependency, because every new message object brings a new one for the same file.
   }, [group, file, type]);
   return shown.file === file ? shown : NOTHING;
 }
@@ -104,7 +105,7 @@ function useLatest<V>(values$: Observable<V>, latest: () => V): V {
   return useSyncExternalStore(subscribe, latest, latest);
 }
 
-/** Something that members change together: any type of Yjs, or what has the same three methods. */
+/** A value that members edit together: any shared type of Yjs, or another object with these three methods. */
 export interface SharedValue<V> {
   observeDeep(changed: () => void): void;
   unobserveDeep(changed: () => void): void;
@@ -125,13 +126,13 @@ export function useShared<V>(shared: SharedValue<V>): V {
         changed();
       };
       shared.observeDeep(again);
-      // Nobody cleared the cache for a change between the render and now, or while the component was hidden.
+      // The cache is stale if the value changed between the render and now, or while the component was hidden.
       again();
       return () => shared.unobserveDeep(again);
     },
     [shared],
   );
-  // React wants the same object until something changes.
+  // `useSyncExternalStore` needs the identical snapshot until the value changes.
   const latest = (): V => {
     if (read.current?.of !== shared) read.current = { of: shared, value: shared.toJSON() };
     return read.current.value;

@@ -1,4 +1,4 @@
-/** Messages in a stream of bytes. Before each message comes its kind, and its length in two bytes. */
+/** Length-prefixed framing over a libp2p byte stream. Each header is a type byte and a 16-bit big-endian length. */
 
 const HEADER_BYTES = 3;
 const BYTES = 0;
@@ -12,13 +12,13 @@ export function frame(message: Uint8Array | string): Uint8Array {
   return framed;
 }
 
-/** Takes the messages out again. It never holds more than one. */
+/** Incremental frame parser. It buffers at most one frame. */
 export class MessageReader {
-  /** The head alone, until its length is known. */
+  /** The frame being read. It has room only for the header until the header gives the body's length. */
   #frame = new Uint8Array(HEADER_BYTES);
   #filled = 0;
 
-  /** @returns the messages that end in these bytes */
+  /** @returns the messages that this chunk completes */
   read(bytes: Uint8Array): (Uint8Array | string)[] {
     const messages: (Uint8Array | string)[] = [];
     for (let rest = bytes; rest.length > 0;) {

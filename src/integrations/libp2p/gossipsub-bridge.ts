@@ -1,6 +1,7 @@
 /**
- * Connects a topic of hearsay with one of gossipsub. Equal bytes are one message: they cross once, whoever says them
- * again. So loops of bridges end, and a message that two bridges bring is published by the first.
+ * A bidirectional bridge between a hearsay topic and a gossipsub topic. It deduplicates by content: equal bytes cross
+ * once, whichever peer republishes them. So loops of bridges terminate, and only the first of two bridges publishes a
+ * message.
  */
 import { map, NEVER, share, tap } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
@@ -18,25 +19,25 @@ import { messagesOf } from './subscriptions.ts';
 
 /** Options of {@link bridgeGossipsub}. */
 export interface GossipsubBridgeOptions {
-  /** The topic in gossipsub. @defaultValue the name of the hearsay topic */
+  /** The name of the gossipsub topic. @defaultValue the name of the hearsay topic */
   readonly name?: string;
   /** A message crosses, in either direction, only if this returns a truthy value. @defaultValue all messages do */
   readonly filter?: (bytes: Uint8Array) => boolean;
   /**
-   * How long to wait whether another bridge brings a message, in ms. Gossipsub by default takes equal messages of two
-   * authors for two messages. Then all bridges but one need this, or each of them repeats what hearsay says.
+   * How long to wait for another bridge to publish a message first, in ms. By default, gossipsub treats equal bytes
+   * from two authors as two messages. All bridges but one then need this delay, or each publishes its own copy.
    * @defaultValue 0
    */
   readonly waitMs?: number;
 }
 
-/** Messages that we know again, the newest at each end (our choice: 2 MB). */
+/** Message ids that each end retains for deduplication (our choice: 2 MB). */
 const MAX_SEEN = 10_000;
-/** go-libp2p takes 1 MiB, with all that surrounds the message. */
+/** go-libp2p accepts 1 MiB, including the message's envelope. */
 const MAX_MESSAGE_BYTES = 1_000_000;
 
 /**
- * Copies the messages of a topic to gossipsub, and those of gossipsub to the topic. What the gossipsub topic's
+ * Copies the messages of a topic to gossipsub, and those of gossipsub to the topic. A message that the topic's
  * validator does not accept does not cross. Works until you leave the topic or close the bridge.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join`, or the libp2p node has not started
  * @example bridgeGossipsub(await node.join({ name: 'news' }), libp2p);
@@ -60,7 +61,7 @@ export function bridgeGossipsub(
   ]);
 }
 
-/** Remembers which bytes passed at an end. */
+/** Wraps one end of a bridge with a seen-set of content hashes. */
 class DeduplicatingEnd implements BridgeEnd {
   readonly name: string;
   readonly maxMessageBytes: number;
@@ -85,7 +86,7 @@ class DeduplicatingEnd implements BridgeEnd {
     return this.#seen.has(idOf(bytes));
   }
 
-  /** Notes the bytes first, so that a copy does not cross meanwhile. Unless they arrive, a later copy may try again. */
+  /** Marks the bytes as seen before publishing, so that no duplicate crosses meanwhile. A failure clears the mark. */
   async publishCopy(message: Parameters<BridgeEnd['publishCopy']>[0]): Promise<Published> {
     this.#remember(message.bytes);
     let isThere = false;
@@ -116,7 +117,7 @@ function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
       share(),
     ),
     publishCopy: async ({ bytes }) => {
-      // Gossipsub only validates what comes from others.
+      // Gossipsub validates only messages from other peers, so the bridge runs the validator itself.
       const validator = pubsub.topicValidators.get(name);
       const message = {
         type: pubsub.globalSignaturePolicy === 'StrictSign' ? 'signed' : 'unsigned',
@@ -144,7 +145,10 @@ function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
   };
 }
 
-/** Another bridge was faster, and gossipsub tells messages by their content. @throws any other error */
+/**
+ * Recognises gossipsub's error for a duplicate: another bridge was faster, and message ids are content hashes.
+ * @throws any other error
+ */
 function isDuplicate(error: Error): true {
   if (error.message === 'PublishError.Duplicate') return true;
   throw error;

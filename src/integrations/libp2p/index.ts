@@ -1,4 +1,4 @@
-/** `hearsay/libp2p`: for those who live on a libp2p network. */
+/** `hearsay/libp2p`: a transport over libp2p, and a bridge between hearsay topics and gossipsub. */
 export { bridgeGossipsub } from './gossipsub-bridge.ts';
 export type { GossipsubBridgeOptions } from './gossipsub-bridge.ts';
 export { libp2pTransport } from './libp2p-transport.ts';

@@ -1,6 +1,6 @@
 /**
- * Reaches other nodes over a libp2p node of the user's, with all that it is configured for. Each connection is one
- * libp2p stream. A stream cannot be paused once the other end has closed, so the ends count what they read, as over
+ * A transport over the app's libp2p node, with whichever transports that node has. Each connection is one libp2p
+ * stream. A stream cannot be paused once the remote end has closed, so the ends do their own flow control, as over
  * WebRTC.
  */
 import { multiaddr } from '@multiformats/multiaddr';
@@ -15,20 +15,20 @@ import type { Libp2pConnection, Libp2pNode, Libp2pStream, Libp2pStreamOptions } 
 
 const PROTOCOL = '/hearsay/1';
 /**
- * Also over relays that limit time and bytes, or nobody could make a first contact there. When such a connection ends,
- * the node dials again.
+ * Allows relayed connections with limits on time and bytes, without which peers behind such a relay could make no first
+ * contact. The node redials when such a connection ends.
  */
 const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
 
 /**
- * Carries hearsay over your libp2p node. Stop that node yourself, after `node.close()`.
+ * Runs hearsay over your libp2p node. Stop that node yourself, after `node.close()`.
  * @throws HearsayError `HEARSAY_NOT_SUPPORTED` where libp2p does not run, as in Node 20
  * @example
  * const listen = `libp2p://${libp2p.peerId}`;
  * const node = await createNode({ dir: './ann', transports: [libp2pTransport(libp2p)], listen });
  */
 export function libp2pTransport(libp2p: Libp2pNode): Transport {
-  // Without this function libp2p starts, and then fails in each connection without a word.
+  // Without `Promise.withResolvers`, libp2p starts, and then every connection fails silently.
   if (!Reflect.has(Promise, 'withResolvers'))
     throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
       field: 'libp2p',
@@ -67,7 +67,7 @@ async function listen(
     onMoved: (listener) => void (onMoved = listener),
     close: async () => {
       unwatch();
-      // Another listener may have taken the protocol meanwhile.
+      // Only the first `close` unregisters the protocol: another listener may have registered it since.
       if (isOpen) await libp2p.unhandle(PROTOCOL);
       isOpen = false;
     },
@@ -85,7 +85,7 @@ async function dial(libp2p: Libp2pNode, address: string, signal: AbortSignal): P
   }
 }
 
-/** @returns the libp2p id, and the multiaddr behind it, which may be empty */
+/** @returns the libp2p peer id, and the multiaddr that follows it in the address, which may be empty */
 function parse(address: string): { readonly id: string; readonly place: string } {
   const [, id, place = ''] = /^libp2p:\/\/([^/]+)(.*)$/.exec(parseAddress(address).url) ?? [];
   if (id === undefined)
@@ -97,14 +97,14 @@ function parse(address: string): { readonly id: string; readonly place: string }
   return { id, place };
 }
 
-/** @param remoteAddr the other end's; on a relayed connection, it starts with that of the relay */
+/** @param remoteAddr the remote multiaddr; on a relayed connection, it starts with the relay's */
 function connect(stream: Libp2pStream, remoteAddr: Libp2pConnection['remoteAddr']): Connection {
   const connection = new DataConnection(String(remoteAddr).split('/')[2] ?? '', {
     send: (message) => {
       try {
         stream.send(frame(message));
       } catch {
-        // It has just closed, and says so soon.
+        // The stream has just closed, and its `close` event follows.
       }
     },
     end: () => stream.abort(new Error('hearsay has closed this connection')),

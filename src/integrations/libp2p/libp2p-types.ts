@@ -1,7 +1,7 @@
-/** The parts of libp2p and gossipsub that we use. Those of libp2p 3 fit, so hearsay needs none of its packages. */
+/** Structural types for the parts of libp2p 3 and gossipsub that hearsay calls, so that it imports neither. */
 import type { Multiaddr } from '@multiformats/multiaddr';
 
-/** A libp2p node. */
+/** The methods of a libp2p node that the transport calls. */
 export interface Libp2pNode {
   readonly peerId: { toString(): string };
   getMultiaddrs(): { toString(): string }[];
@@ -17,7 +17,7 @@ export interface Libp2pNode {
   dial(address: Multiaddr, options: { readonly signal: AbortSignal }): Promise<Libp2pConnection>;
 }
 
-/** The events after which the node may have other addresses. */
+/** The libp2p events after which a node's addresses may have changed. */
 export type Libp2pMove = 'self:peer:update' | 'transport:listening' | 'transport:close';
 
 export interface Libp2pConnection {

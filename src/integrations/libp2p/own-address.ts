@@ -1,14 +1,17 @@
-/** Where others find a libp2p node, as the address of a hearsay node. */
+/** Derives a hearsay listen address from a libp2p node's multiaddrs, and watches it for changes. */
 import { isAddress, parseAddress, privateNetworkOf } from '../../transport/address/address.ts';
 import type { PrivateNetwork } from '../../transport/address/address.ts';
 import type { Libp2pNode } from './libp2p-types.ts';
 
-/** After these events a libp2p node may have other addresses. */
+/** The libp2p events after which a node's addresses may have changed. */
 const ADDRESS_EVENTS = ['self:peer:update', 'transport:listening', 'transport:close'] as const;
-/** A relay takes a moment to let a node in. Without any address it is found by its id, if both sides use a DHT. */
+/**
+ * How long to wait for a first multiaddr, since a relay reservation takes a moment. A node without one is still found
+ * by its peer id if both sides use a DHT.
+ */
 const WAIT_MS = 5_000;
 
-/** The best one: in the internet, else in a network, else on this machine. */
+/** Picks the most reachable address: public, then private, then loopback, then the bare peer id. */
 export function ownAddress(libp2p: Libp2pNode): string {
   const id = `libp2p://${String(libp2p.peerId)}`;
   const addresses = libp2p
@@ -41,7 +44,7 @@ export function waitForAddress(libp2p: Libp2pNode): Promise<void> {
   });
 }
 
-/** Calls the listener whenever the address may have changed, until the result is called. */
+/** Calls `listener` whenever the node's addresses may have changed. @returns a function that unsubscribes */
 export function watchAddress(libp2p: Libp2pNode, listener: () => void): () => void {
   for (const event of ADDRESS_EVENTS) libp2p.addEventListener(event, listener);
   return () => ADDRESS_EVENTS.forEach((event) => libp2p.removeEventListener(event, listener));

@@ -1,4 +1,4 @@
-/** The gossipsub subscriptions of bridges. Several bridges share one, and it is renewed when libp2p restarts. */
+/** Reference-counted gossipsub subscriptions. Bridges to one topic share one, which is renewed when libp2p restarts. */
 import { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './libp2p-types.ts';
@@ -12,8 +12,8 @@ interface SharedSubscription {
 const subscriptions = new WeakMap<Gossipsub, Map<string, SharedSubscription>>();
 
 /**
- * Subscribes to a topic at once. Subscribe to the result exactly once; unsubscribing releases the topic.
- * @returns the messages of others
+ * Subscribes to a gossipsub topic at once. Subscribe to the result exactly once; unsubscribing releases the topic.
+ * @returns the messages of other peers
  * @throws HearsayError `HEARSAY_BAD_CONFIG` if the libp2p node has not started
  */
 export function messagesOf(libp2p: Libp2pWithGossipsub, name: string): Observable<Uint8Array> {
@@ -41,7 +41,7 @@ export function messagesOf(libp2p: Libp2pWithGossipsub, name: string): Observabl
       shared.bridges -= 1;
       if (shared.bridges > 0) return;
       byName.delete(name);
-      // A libp2p node that has stopped is in no topic.
+      // A stopped libp2p node has no subscription left to cancel.
       if (shared.isOurs && pubsub.getTopics().includes(name)) pubsub.unsubscribe(name);
     };
   });

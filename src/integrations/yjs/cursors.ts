@@ -1,9 +1,9 @@
 /**
- * Cursors, selections and names of those who have a document open: the awareness of Yjs, among members of a group.
- *
- *   - Who opens a document asks for the others' cursors. Everybody else tells only changes.
- *   - A cursor goes when its document closes, and when the group sees its device go offline. Until then it stays: Yjs
- *     alone would drop it after 30 s in which nobody moves.
+ * The Yjs awareness protocol (`y-protocols/awareness`) over a group's ephemeral messages: cursors, selections and names
+ * of the members who have a document open.
+ * - A device that opens a document queries the others' states. After that, only changes are sent.
+ * - A cursor disappears when its document closes, or when the group sees its device go offline. Yjs's own timeout, 30 s
+ *   without an update, is disabled.
  */
 import { applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } from 'y-protocols/awareness';
 import type { Awareness } from 'y-protocols/awareness';
@@ -16,17 +16,17 @@ import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { kindOf } from './message-kind.ts';
 
-/** Cursors are sent at most this often, in ms. */
+/** The minimum interval between two updates of the local state, in ms. */
 const THROTTLE_MS = 50;
-/** Answers to newcomers wait so long for each cursor, in ms. So all together give 20 a second, and never more. */
+/** The delay of a reply to a query, in ms per known client. All replies together stay within 20 a second. */
 const ANSWER_MS = 50;
-/** A payload of 64 KiB without its signature, its seal and its kind. */
+/** The largest awareness update: a payload of 64 KiB, less its signature, encryption overhead and kind. */
 const MAX_BYTES = 65_320;
-/** Our clocks are times. Version 0.1.0 begins at 0 each time that somebody opens a document. */
+/** Awareness clocks above this are timestamps, as ours are. Version 0.1.0 restarts at 0 whenever a document opens. */
 const FIRST_CLOCK = 1e12;
-/** Asks the others for their cursors. */
+/** The payload that asks the other devices for their states. */
 const QUERY = null;
-/** The last clock of each document that somebody here had open. */
+/** The last awareness clock of each document that was open in this process. */
 const lastClocks = new WeakMap<object, number>();
 
 export class Cursors {
@@ -35,40 +35,39 @@ export class Cursors {
   readonly #kind: string;
   readonly #awareness: Awareness;
   readonly #stops: (() => void)[] = [];
-  /** The client of each device that has the document open. `undefined` if it shows no cursor. */
+  /** The Yjs client id of each device that has the document open; `undefined` if the device shows no cursor. */
   readonly #clients = new Map<PeerId, number | undefined>();
-  /** By device. */
+  /** The person that each device belongs to. */
   #people: ReadonlyMap<PeerId, Person> = new Map();
-  /** Devices that are online. */
   #online: ReadonlySet<PeerId> = new Set();
-  /** The group has that of the last document that was opened under the name. */
+  /** This instance's entry in `group.companions`. For each name, the group holds only the one registered last. */
   readonly #companion: Companion = { finish: () => this.leave(), restored: () => undefined };
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** When it fires, by `performance.now`. */
+  /** The time at which `#timer` fires, by `performance.now`. */
   #timerMs = 0;
-  /** Whether others may have a cursor of ours. */
+  /** Whether other devices may be showing this device's cursor. */
   #isShown = false;
-  /** Whether the app knows that others cannot get the current state. */
+  /** Whether the app was warned that the current state cannot be sent. */
   #isWarned = false;
   #maxBytes = MAX_BYTES;
 
-  /** @param name of the document, as the group shares it */
+  /** @param name the name under which the group shares the document */
   constructor(group: DocumentGroup, name: string, awareness: Awareness) {
     this.#group = group;
     this.#name = name;
     this.#kind = kindOf(`see/${name}`);
     this.#awareness = awareness;
-    // Members ignore a clock below the last one of the same client, which may have had the document open before.
+    // Members ignore a clock below the last one they saw from this client, which may have opened the document before.
     const mine = awareness.meta.get(awareness.clientID);
     const last = Math.max(mine?.clock ?? 0, lastClocks.get(awareness.doc) ?? 0);
     if (mine !== undefined) mine.clock = Math.max(last + 1, Date.now());
     const changed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (origin === this || !Object.values(changes).flat().includes(awareness.clientID)) return;
-      // Lexical does this when a tab closes, which has no time for more.
+      // Lexical clears the state when its tab closes, which leaves no time for throttling.
       if (awareness.getLocalState() === null) this.#sendState();
       else this.#scheduleSend();
     };
-    // Yjs renews every state every 15 s. Only members with version 0.1.0 need that, and those who saw us hide.
+    // Yjs renews each state every 15 s. Only members on version 0.1.0 need that, and those who saw this cursor hide.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
     };
@@ -94,7 +93,7 @@ export class Cursors {
     void this.#sendEphemeral(QUERY);
   }
 
-  /** Takes our cursor from the others, and theirs from us. The awareness can be shared again. */
+  /** Withdraws the local cursor and drops the remote ones. The awareness can then be shared again. */
   async leave(): Promise<void> {
     for (const stop of this.#stops.splice(0)) stop();
     clearTimeout(this.#timer);
@@ -104,14 +103,14 @@ export class Cursors {
     await this.#hide();
   }
 
-  /** Until the next move, or until Yjs renews the state: the user may stay in the tab after all. */
+  /** Withdraws the local cursor until the next change or renewal, since the user may stay in the tab after all. */
   async #hide(): Promise<void> {
     if (!this.#isShown) return;
     this.#isShown = false;
     await this.#sendEphemeral(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID], new Map()));
   }
 
-  /** Tells the others soon. All moves until then are one. */
+  /** Schedules sending the local state. Changes until then coalesce. */
   #scheduleSend(delayMs: number = THROTTLE_MS): void {
     const atMs = performance.now() + delayMs;
     if (this.#timer !== undefined && this.#timerMs <= atMs) return;
@@ -134,7 +133,7 @@ export class Cursors {
     void this.#sendEphemeral(update);
   }
 
-  /** @returns `undefined` for what cannot be sent. Then the app knows. */
+  /** @returns the local state as an awareness update; `undefined`, after warning the app, if it cannot be sent */
   #encoded(isEmpty: boolean): Uint8Array | undefined {
     const { clientID, states } = this.#awareness;
     try {
@@ -162,7 +161,7 @@ export class Cursors {
     } catch (error) {
       const code = error instanceof HearsayError ? error.code : undefined;
       if (this.#stops.length === 0 || data === QUERY) return;
-      // This node has a smaller limit.
+      // This node's limit on payloads is below the default.
       if (code === 'HEARSAY_TOO_LARGE') this.#maxBytes = data.length - 1;
       if (code === 'HEARSAY_TOO_LARGE' || code === 'HEARSAY_OVERLOADED') this.#scheduleSend();
     }
@@ -184,26 +183,26 @@ export class Cursors {
       applyAwarenessUpdate(this.#awareness, update, this);
       const client = this.#clients.get(device)!;
       if (this.#awareness.states.has(client)) {
-        // The group knows better than a clock how long somebody is there.
+        // Disables Yjs's timeout: the group's presence decides when this cursor goes.
         this.#awareness.meta.get(client)!.lastUpdated = Infinity;
         return true;
       }
-      // It closed the document.
+      // The device closed the document.
       this.#clients.delete(device);
       if ((this.#awareness.meta.get(client)?.clock ?? 0) < FIRST_CLOCK) this.#awareness.meta.delete(client);
       return false;
     } catch {
-      // Garbage from a member changes nothing.
+      // A malformed update from a member is ignored.
       return false;
     }
   }
 
-  /** Yjs believes whatever anybody says about any client. Here a device speaks for one: its own. */
+  /** Yjs accepts updates about any client from anybody. This check lets a device update only its own client. */
   #isAboutItself(device: PeerId, update: Uint8Array): boolean {
     const [count, client] = leadingVarints(update);
     if (count !== 1 || client === undefined || client === this.#awareness.clientID) return false;
     if (client === this.#clients.get(device)) return true;
-    // The farewell of a document that the device has opened again meanwhile.
+    // A late removal for a client that the device has replaced by reopening the document.
     if (String.fromCharCode(...update.subarray(-4)) === 'null') return false;
     if (this.#awareness.states.has(client)) return false;
     this.#drop(device);
@@ -231,15 +230,12 @@ export class Cursors {
     const before = this.#online;
     this.#online = online;
     for (const device of before) if (!online.has(device)) this.#drop(device);
-    // Somebody is back, or we are.
+    // A device came online, or this one did, so resend the local state.
     if ([...online].some((device) => !before.has(device))) this.#scheduleSend(ANSWER_MS * this.#clients.size);
   }
 }
 
-/**
- * The numbers at the start of an awareness update: how many clients it is about, and the first of them. In groups of
- * seven bits, the lowest first.
- */
+/** Decodes the varints (LEB128) at the start of an awareness update: the number of clients, and the first client id. */
 function leadingVarints(update: Uint8Array): readonly number[] {
   const numbers: number[] = [];
   let [number, factor] = [0, 1];

@@ -1,4 +1,7 @@
-/** One document on this device's disk: a chain of changes (groups/keepers/client/chain.ts), of which this is the only writer. */
+/**
+ * Persists one Yjs document as a hash-linked log of updates (src/groups/keepers/client/chain.ts), and compacts the log
+ * into a snapshot.
+ */
 import type { HearsayError } from '../../base/errors.ts';
 import { readChain, readItem, writeItem } from '../../groups/keepers/client/chain.ts';
 import type { ChainItem } from '../../groups/keepers/client/chain.ts';
@@ -6,42 +9,42 @@ import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
 
 export interface DocumentPort {
-  /** The whole document, as it is now. */
+  /** Encodes the whole document as one update. */
   snapshot(): Uint8Array;
   merged(changes: readonly Uint8Array[]): Uint8Array;
-  /** The disk has changes that the document may lack. */
+  /** Receives updates from the disk that the document may be missing. */
   found(changes: readonly Uint8Array[]): void;
 }
 
-/** The longest name in a key, in bytes: a key has 256, and the hash of an item is there, too. */
+/** The longest document name in a key, in bytes. A key has at most 256, which include an item's hash. */
 const MAX_KEY_BYTES = 160;
-/** Changes before the whole document takes their place, if they take as much room as the document (our choice). */
+/** The log is compacted from this many items on, if its updates are as large as the snapshot (our choice). */
 const MIN_ITEMS = 200;
-/** Changes before it does so in any case: a restart with so many takes 50 ms (our choice). */
+/** The log is always compacted at this many items, which take 50 ms to load (our choice). */
 const MAX_ITEMS = 2_000;
-/** About what an item takes besides its content, in bytes. */
+/** The approximate storage overhead of one item. */
 const ITEM_OVERHEAD_BYTES = 100;
-/** A document that found no room is tried again after this time, or when it has become smaller, in ms (our choice). */
+/** A snapshot that was too large to save is retried after this time, or once it has shrunk (our choice). */
 const FULL_RETRY_MS = 10_000;
-/** How version 0.1.0 named the pieces of a document: `doc/<name>/000000001`. Names may have slashes themselves. */
+/** The key suffix with which version 0.1.0 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
 const LEGACY_PIECE = /^\d{9}$/;
 
 export class DocumentOnDisk {
   readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #port: DocumentPort;
-  /** Where the keys of this document begin. Its name has no slash there, so that no other key begins like that. */
+  /** The prefix of this document's keys. Slashes in the name are escaped, so no other document's keys share it. */
   readonly #prefix: string;
   readonly #keys = new Set<string>();
-  /** The hash of the last item. */
+  /** The hash of the log's last item. */
   #head: string | undefined;
-  /** Of the last whole one, and of the changes after it. */
+  /** The size of the last snapshot. `#changedBytes` is the size of the updates after it. */
   #snapshotBytes = 0;
   #changedBytes = 0;
   #changes: Uint8Array[] = [];
-  /** Something is not on disk, or lies there in an old form. Only the whole document makes up for that. */
+  /** Set when an update is not on disk, or the disk has a legacy or forked log. Only a snapshot repairs that. */
   #needsSnapshot = false;
-  /** The store may be another one now. */
+  /** Set when the store may have been replaced, so that the next write reads it first. */
   #isStale = false;
   #next: Promise<void> | undefined;
   #latest: Promise<void> = Promise.resolve();
@@ -55,7 +58,7 @@ export class DocumentOnDisk {
     this.#prefix = `chain/${keyOf(name)}/`;
   }
 
-  /** @returns everything on disk, in order. Nothing if we have read or written it all */
+  /** @returns all updates on disk, in order; none if this instance has already read or written them all */
   read(): readonly Uint8Array[] {
     const pieces = Object.entries(this.#group.saved(`${this.#name}/`)).filter(([key]) =>
       LEGACY_PIECE.test(key.slice(this.#name.length + 1)),
@@ -77,25 +80,25 @@ export class DocumentOnDisk {
     return [...pieces.map(([, piece]) => piece as Uint8Array), ...chain.items.map(({ content }) => content)];
   }
 
-  /** Saves a change, together with others of this turn. Without one: the whole document. */
+  /** Saves an update, batched with others of this event-loop turn. Without an argument, saves a snapshot. */
   save(change?: Uint8Array): void {
     if (change === undefined) this.#needsSnapshot = true;
     else this.#changes.push(change);
     this.#queue().catch(() => undefined);
   }
 
-  /** Resolves when everything up to now is on disk. Rejects if that cannot be. */
+  /** Resolves when all updates so far are on disk. Rejects if they cannot be saved. */
   whenSaved(): Promise<void> {
     return this.#changes.length > 0 || this.#needsSnapshot ? this.#queue() : this.#latest;
   }
 
-  /** The store may have changed below us: it was replaced, or read anew. */
+  /** Rereads the log, because the store was replaced or reloaded. */
   restored(): void {
     this.#isStale = true;
     this.#queue().catch(() => undefined);
   }
 
-  /** One after another. */
+  /** Schedules a write after the running one. Calls until it starts share it. */
   #queue(): Promise<void> {
     this.#next ??= this.#latest = this.#latest
       .catch(() => undefined)
@@ -119,7 +122,7 @@ export class DocumentOnDisk {
       try {
         return await this.#add({ before: this.#head, isWhole: false, content: this.#port.merged(changes) });
       } catch {
-        // Later changes build on this one, so nothing less than the whole document can follow.
+        // Later updates depend on the one that failed, so only a snapshot can follow.
       }
     }
     this.#needsSnapshot = true;
@@ -144,7 +147,7 @@ export class DocumentOnDisk {
     this.#isWarned = false;
   }
 
-  /** One commit, also if the item takes the place of all others. */
+  /** Appends an item. A snapshot deletes all earlier items in the same commit. */
   async #add(item: ChainItem): Promise<void> {
     const bytes = writeItem(item);
     const hash = shortHash(bytes);
@@ -162,7 +165,7 @@ export class DocumentOnDisk {
     else this.#changedBytes += content.length + ITEM_OVERHEAD_BYTES;
   }
 
-  /** Once, until the document is saved. */
+  /** Emits `not-saved` once, and not again until a snapshot has been saved. */
   #warn({ message, cause }: Error): void {
     if (!this.#isWarned)
       this.#group.warn({
@@ -173,7 +176,7 @@ export class DocumentOnDisk {
   }
 }
 
-/** A name without slashes. One that is too long for a key is there as its hash, behind a sign that no other has. */
+/** Escapes a name's slashes. A name too long for a key becomes `%` and its hash, which no escaped name equals. */
 function keyOf(name: string): string {
   const escaped = name.replace(/[%/]/g, encodeURIComponent);
   const bytes = new TextEncoder().encode(escaped);

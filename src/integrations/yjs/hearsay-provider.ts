@@ -1,3 +1,4 @@
+/** A Yjs provider that syncs a document and its awareness through a group. */
 import type { Awareness } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 import { expectKey, expectMethods } from '../../base/argument-checks.ts';
@@ -11,10 +12,10 @@ import { awarenessOf } from './provider-awareness.ts';
 import { OfflineDraft } from './offline-draft.ts';
 import { ProviderEmitter } from './provider-events.ts';
 
-/** A group, whatever its messages are. */
+/** A group with messages of any type. */
 export type AnyGroup = Pick<Group, 'share'>;
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
+/** Checks that the argument is a group. @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
 export function expectGroup(group: AnyGroup): void {
   expectMethods('group', implementationOf(group), 'a group from `node.group` or `node.accept`', 'share', 'whenShared');
 }
@@ -28,8 +29,8 @@ export class HearsayProvider extends ProviderEmitter {
   /** The name of the document in the group. */
   readonly roomName: string;
   /**
-   * Resolves once the document has what this device stores, and what the members who are online have. It waits at most
-   * 5 s for the next part of a large document, and 60 s in all. Rejects if the group is closed.
+   * Resolves once the document has the updates that this device stores, and those of the members who are online. It
+   * waits at most 5 s for the next part of a large document, and 60 s in all. Rejects if the group is closed.
    */
   readonly whenSynced: Promise<void>;
   readonly #group: DocumentGroup;
@@ -38,19 +39,19 @@ export class HearsayProvider extends ProviderEmitter {
   #document: SharedDocument;
   #awareness: Awareness | undefined;
   #cursors: Cursors | undefined;
-  /** In place of the document and the cursors, while we are disconnected. */
+  /** Saves local edits while the provider is disconnected, when the shared document and the cursors are detached. */
   #draft: OfflineDraft | undefined;
-  /** As `whenSynced`, since the document last joined the group. */
+  /** Like `whenSynced`, but for the latest connection. */
   #joined: Promise<void>;
   #isConnected = true;
   #isSynced = false;
   #isDestroyed = false;
-  /** The last one counts. */
+  /** A token for the latest call of `#emitState`. Earlier calls see that it has changed, and emit nothing. */
   #latestReport = {};
 
   /**
-   * Connects at once. Several providers can share one name. Then their documents stay in step.
-   * @param isWatched whether somebody may look at {@link awareness}. Nobody does in a list or in settings. @internal
+   * Connects at once. Several providers can share one name; their documents then stay in sync.
+   * @param isWatched whether to start {@link awareness} at once. `openDoc` has no use for it. @internal
    */
   constructor(group: AnyGroup, doc: Y.Doc, name: string = 'doc', isWatched: unknown = true) {
     super();
@@ -63,7 +64,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.#name = `doc/${name}`;
     this.#document = SharedDocument.in(this.#group, this.#name);
     this.whenSynced = this.#joined = this.#document.attach(doc, this);
-    // An app that does not wait for it must not end with an unhandled rejection.
+    // An app that does not await `whenSynced` must not end with an unhandled rejection.
     this.whenSynced.catch(() => undefined);
     void this.#emitState();
     doc.once('destroy', () => this.destroy());
@@ -71,7 +72,7 @@ export class HearsayProvider extends ProviderEmitter {
     if (isWatched !== false) void this.awareness;
   }
 
-  /** Who is there, with cursor and selection. */
+  /** The Yjs awareness: the members who have the document open, with their cursors and selections. */
   get awareness(): Awareness {
     if (this.#awareness === undefined) {
       this.#awareness = awarenessOf(this.doc);
@@ -104,7 +105,7 @@ export class HearsayProvider extends ProviderEmitter {
     return saved;
   }
 
-  /** Takes part in the group again. If it does already, listeners hear the state once more. */
+  /** Reconnects the document to the group. If it is connected already, listeners get the current status again. */
   connect(): void {
     if (this.#isDestroyed) return;
     this.#isConnected = true;
@@ -113,7 +114,7 @@ export class HearsayProvider extends ProviderEmitter {
   }
 
   /**
-   * Works on without the group: the others do not see your cursor and your changes, and you do not see theirs. Yours
+   * Takes the document offline: the others do not see your cursor and your changes, and you do not see theirs. Yours
    * are saved. They reach the others after {@link connect}, or when the document is opened again.
    */
   disconnect(): void {
@@ -149,8 +150,8 @@ export class HearsayProvider extends ProviderEmitter {
   }
 
   /**
-   * In later turns, so that a listener that the app adds at once hears it. React takes components away and mounts them
-   * again in one turn: then nothing has happened.
+   * Emits `status` and `sync` asynchronously, so that a listener added right after the call gets them. React may
+   * unmount and remount a component synchronously; such a disconnect and connect cancel out.
    */
   async #emitState(): Promise<void> {
     const report = (this.#latestReport = {});

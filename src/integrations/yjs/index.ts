@@ -1,6 +1,6 @@
 /**
- * `hearsay/yjs`: Yjs documents that all members of a group share and keep.
- * Small changes reach those who are online at once. Everything else comes by differences, as messages do.
+ * `hearsay/yjs`: Yjs documents (CRDTs) that all members of a group replicate and store. Small updates are broadcast to
+ * the members who are online. Anti-entropy delivers the rest, as it does for messages. See docs/guides/shared-documents.md.
  */
 import * as Y from 'yjs';
 import { expectObject } from '../../base/argument-checks.ts';
@@ -12,7 +12,7 @@ import type { AnyGroup } from './hearsay-provider.ts';
 export { HearsayProvider } from './hearsay-provider.ts';
 export type { ProviderEvents } from './provider-events.ts';
 
-/** By group and name. */
+/** The documents of {@link openDoc}, by group and name. */
 const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();
 
 /**

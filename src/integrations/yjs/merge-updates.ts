@@ -1,9 +1,10 @@
+/** Merges many Yjs updates into one, in a tree of small batches. */
 import type { Yjs } from './yjs-instance.ts';
 
-/** Our choice: 200,000 edits at once take 1 s, and not minutes. */
+/** Updates per batch (our choice: 200,000 edits then merge in 1 s instead of minutes). */
 const MERGED_AT_ONCE = 32;
 
-/** Makes one change of many. Yjs compares all with all, so it gets a few at a time. */
+/** The cost of Yjs's `mergeUpdates` is quadratic in the number of updates, so it gets a few at a time. */
 export function mergeChanges({ mergeUpdates }: Yjs, changes: readonly Uint8Array[]): Uint8Array {
   let merged = changes;
   while (merged.length > 1)

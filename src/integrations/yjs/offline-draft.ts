@@ -1,3 +1,4 @@
+/** Persistence for a Yjs document whose provider is disconnected. */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/handle-port.ts';
@@ -5,14 +6,14 @@ import { yjsOf } from './yjs-instance.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
 import { mergeChanges } from './merge-updates.ts';
 
-/** Where the group has the draft of a document. */
+/** The key of a document's draft in `group.companions`. */
 export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
 }
 
 /**
- * Saves what somebody writes to a document while its provider is disconnected. The members get it once the provider
- * connects again, or the document is opened again.
+ * Saves a document's edits while its provider is disconnected. The members get them once the provider reconnects, or
+ * the document is opened again.
  */
 export class OfflineDraft implements Companion {
   readonly #group: DocumentGroup;
@@ -40,7 +41,7 @@ export class OfflineDraft implements Companion {
   }
 
   async finish(): Promise<void> {
-    // The group has an event about a document that cannot be saved.
+    // The group has emitted `not-saved` for a failed save.
     await this.whenSaved().catch(() => undefined);
   }
 
@@ -50,7 +51,7 @@ export class OfflineDraft implements Companion {
     this.#changed();
   }
 
-  /** The first change saves the whole document, beside what is there. Nothing has to be read, and nothing is lost. */
+  /** The first edit saves a snapshot beside the existing log, so nothing has to be read and nothing is overwritten. */
   readonly #changed = (update?: Uint8Array): void => {
     if (this.#disk !== undefined) return this.#disk.save(update);
     const yjs = yjsOf(this.#doc);

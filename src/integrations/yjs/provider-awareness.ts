@@ -1,9 +1,10 @@
+/** A Yjs awareness that follows changes of its document's client id. */
 import { Awareness, removeAwarenessStates } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 
 /**
- * The awareness of a document, under the document's client at any time. Yjs replaces a client id that somebody else
- * has used, such as one that the app gives to each user. Editors take every other client for somebody else.
+ * Yjs replaces a document's client id when it finds that another client has used it, such as a fixed id per user. The
+ * awareness must follow, because editors take every other client id for another person.
  */
 export function awarenessOf(doc: Y.Doc): Awareness {
   const awareness = new Awareness(doc);

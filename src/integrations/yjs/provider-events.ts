@@ -1,18 +1,19 @@
+/** The event emitter of the Yjs provider, compatible with y-webrtc and y-websocket. */
 import { expectFunction, expectText } from '../../base/argument-checks.ts';
 
 /** The events of the usual Yjs providers, with the arguments that y-webrtc and y-websocket give them. */
 export interface ProviderEvents {
   readonly status: { readonly status: 'connected' | 'disconnected'; readonly connected: boolean };
   readonly sync: boolean;
-  /** Only when the document has become so. */
+  /** Emitted only when the document becomes synced. */
   readonly synced: { readonly synced: true };
 }
 
 type Listener<Event> = (event: Event) => void;
 
 /**
- * What editors and apps call on a provider besides its awareness. Any event has a name: editors also listen for some
- * that only other providers have.
+ * The event methods that editors and apps call on a provider. Any event name is accepted, because editors also listen
+ * for events that only other providers emit.
  */
 export class ProviderEmitter {
   readonly #listeners = new Map<string, Set<Listener<never>>>();
@@ -40,7 +41,7 @@ export class ProviderEmitter {
     this.#listeners.get(name)?.delete(listener);
   }
 
-  /** @param args of the event, in a list */
+  /** @param args the listeners' arguments */
   emit<Name extends keyof ProviderEvents>(name: Name, args: readonly [ProviderEvents[Name]]): void;
   emit(name: string, args: readonly unknown[]): void;
   emit(name: string, args: readonly unknown[]): void {

@@ -1,28 +1,29 @@
 /**
- * Stands between a reader's `Y.Doc` and the group. The group shares this copy, which gets the changes of members and
- * none that the app makes while its user is a reader. So a reader goes on relaying and saving the document.
+ * Enforces the reader role on a Yjs document. The group shares this replica instead of the app's `Y.Doc`. It gets the
+ * members' updates, and none that the app makes while its user is a reader. So a reader still forwards and saves the
+ * document.
  */
 import type * as Y from 'yjs';
 import type { Yjs } from './yjs-instance.ts';
 
 export interface ReadOnlyReplicaPort {
   readonly yjs: Yjs;
-  /** The origins of the changes that come from the group. The app's observers see the first. */
+  /** The transaction origins of updates from the group. The app's observers see the first one. */
   readonly origins: ReadonlySet<unknown>;
   isReader(): boolean;
-  /** The app's document has got its first change that stays there. */
+  /** Called at the first local edit that is withheld from the group. */
   withheld(): void;
 }
 
 export class ReadOnlyReplica {
   readonly doc: Y.Doc;
-  /** The app's document may have changes that the copy lacks. */
+  /** Whether the app's document may have updates that this replica is missing. */
   isBehind: boolean;
   readonly #appDoc: Y.Doc;
   readonly #port: ReadOnlyReplicaPort;
   #hasWarned = false;
 
-  /** @param isShared whether the app's document has nothing but what the group may get */
+  /** @param isShared whether the group may get everything that the app's document has so far */
   constructor(appDoc: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
     const { yjs } = port;
     [this.#appDoc, this.#port, this.isBehind] = [appDoc, port, !isShared];
@@ -43,7 +44,7 @@ export class ReadOnlyReplica {
     try {
       if (from !== this) yjs.transact(this.#appDoc, () => yjs.applyUpdate(this.#appDoc, update, origin), origin);
     } catch {
-      // An observer of the app threw. The change is there.
+      // One of the app's observers threw. The update was applied nevertheless.
     }
   };
 
@@ -56,7 +57,7 @@ export class ReadOnlyReplica {
     if (this.isBehind && !this.#hasWarned) port.withheld();
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
-    // After a promotion, a change builds on the withheld ones, so it takes them along.
+    // After a promotion, a new edit depends on the withheld ones, so they are sent with it.
     const unsent = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
     yjs.applyUpdate(this.doc, unsent, this);
   };

@@ -1,6 +1,7 @@
 /**
- * A document that this device shares under one name. All `Y.Doc`s of that name are attached to it, and stay in step. It
- * saves what changes, tells the members, and outlives the last `Y.Doc` until the others have the changes, too.
+ * The replica of one named Yjs document on this device. All `Y.Doc`s of that name attach to it and stay in sync. It
+ * persists updates, broadcasts them, and serves anti-entropy. It outlives the last `Y.Doc` briefly, so that members can
+ * still fetch the last updates.
  */
 import { unref } from '#platform';
 import type * as Y from 'yjs';
@@ -22,60 +23,62 @@ import { draftKey } from './offline-draft.ts';
 import type { OfflineDraft } from './offline-draft.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
-/** A change of this size or more goes as a difference to those who ask (our choice: half a payload). */
+/** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
 const MAX_LIVE_BYTES = 32_768;
-/** Members take differences of up to 4 MiB, and a part has other changes besides its largest value. */
+/** The largest value that syncs. Members accept deltas of up to 4 MiB, and a part holds other updates, too. */
 const MAX_VALUE_BYTES: number = 3.5 * 2 ** 20;
-/** How long `whenSynced` waits for the next part, and for all of them, in ms. */
+/** How long `whenSynced` waits for the next part of a delta. `MAX_SYNC_MS` bounds the whole wait. */
 const SYNC_MS = 5_000;
 const MAX_SYNC_MS = 60_000;
-/** Changes that build on something that we lack make us ask for it, at most this often, in ms (our choice). */
+/** The minimum interval between the resyncs that updates with missing dependencies trigger (our choice). */
 const RESYNC_MS = 1_000;
-/** How long members can still get the last changes after everybody here has left the document, in ms (our choice). */
+/** How long the replica still serves members after the last local `Y.Doc` has detached (our choice). */
 const LINGER_MS = 5_000;
-/** Where a `Y.Doc` says which documents it is. In the doc, so that a second copy of this module finds it. */
+/**
+ * The property of a `Y.Doc` that lists its shared documents. A global symbol, so a second copy of this module finds it.
+ */
 const SHARED_AS = Symbol.for('hearsay/yjs');
 
 type Summary = readonly [vector: Uint8Array, state: string];
 
 interface Attached {
-  /** The app's document, or the {@link copy} that stands for it. */
+  /** The app's document, or the read-only replica's document that stands in for it. */
   doc: Y.Doc;
   /** Set once the app has attached or changed the document as a reader. */
   copy?: ReadOnlyReplica;
-  /** Stops looking out for changes of a reader. */
+  /** Removes the listener that watches for a reader's edits. */
   unguard?: () => void;
   readonly yjs: Yjs;
-  /** The providers. The first one is the origin of what we change in the document. */
+  /** The attached providers. The first is the transaction origin of remote updates. */
   readonly origins: Set<unknown>;
-  /** Stops following the document; `undefined` until it has everything that is here. */
+  /** Stops observing the document. `undefined` until the document has joined, and so has the local state. */
   stop: (() => void) | undefined;
 }
 
 export class SharedDocument implements Companion {
-  /** It is on disk, and no longer in memory. */
+  /** True once the document is saved and released from memory. */
   hasEnded = false;
-  /** More than one if this module was loaded twice, such as by a hot reload. */
+  /** The known instances of Yjs. There are several if this module was loaded twice, such as by a hot reload. */
   readonly copiesOfYjs: Set<Yjs> = new Set<Yjs>();
   readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #disk: DocumentOnDisk;
   readonly #attached = new Map<Y.Doc, Attached>();
   readonly #subscription: { unsubscribe(): void };
-  /** One of those that are in step. It speaks for all, also after it has left as the last one. */
+  /** The attached document that represents all that are in sync. The last one keeps this role after it detaches. */
   #primary: Attached | undefined;
   #shared: Shared | undefined;
-  /** Our changes that the members do not know. */
+  /** Local updates that have not been broadcast yet. */
   #unsent: Uint8Array[] = [];
   #summary: Summary | undefined;
-  /** Count changes, and differences that members gave us. */
+  /** Counts applied updates. `#parts` counts the deltas received from members. */
   #revision = 0;
   #parts = 0;
   #resyncedMs = -Infinity;
   #isTooLarge = false;
   #isForwarding = false;
   #cancelEnd: () => void = () => undefined;
-  /** What documents had when they left. Later changes are not ours. */
+  /** The state hash of each `Y.Doc` when it detached. Its later edits are not saved. */
   readonly #left = new WeakMap<Y.Doc, string>();
   readonly #replica: Replica = {
     summary: () => this.#currentSummary,
@@ -87,7 +90,7 @@ export class SharedDocument implements Companion {
     },
   };
 
-  /** The one document of that name. */
+  /** Returns the group's shared document of that name, and creates it if necessary. */
   static in(group: DocumentGroup, name: string): SharedDocument {
     const document = (group.companions.get(name) as SharedDocument | undefined) ?? new SharedDocument(group, name);
     group.companions.set(name, document);
@@ -95,7 +98,7 @@ export class SharedDocument implements Companion {
     return document;
   }
 
-  /** What a `Y.Doc` is attached to, or was. */
+  /** Lists the shared documents that a `Y.Doc` is or was attached to. */
   static of(doc: Y.Doc): readonly SharedDocument[] {
     return [...((doc as { [SHARED_AS]?: Set<SharedDocument> })[SHARED_AS] ?? [])];
   }
@@ -112,10 +115,10 @@ export class SharedDocument implements Companion {
   }
 
   /**
-   * Keeps a `Y.Doc` in step from the next turn on, so that an observer that the app adds at once sees everything.
-   * @param origin of the transactions that bring changes
-   * @returns resolves when it has what this device stores, and what the members who are online have
-   * @throws HearsayError if another copy of Yjs made it
+   * Syncs a `Y.Doc` from the next microtask on, so that an observer added right after the call sees every update.
+   * @param origin the transaction origin for remote updates
+   * @returns resolves when the document has the stored updates, and those of the members who are online
+   * @throws HearsayError if an unknown instance of Yjs created the document
    */
   attach(doc: Y.Doc, origin: unknown): Promise<void> {
     const attached = this.#attached.get(doc) ?? {
@@ -141,7 +144,7 @@ export class SharedDocument implements Companion {
     });
   }
 
-  /** The provider leaves. What the document has now is kept; what somebody writes to it later is not ours. */
+  /** Detaches a provider. The document's current state is retained; its later edits are not. */
   detach(doc: Y.Doc, origin: unknown): void {
     const attached = this.#attached.get(doc);
     if (attached?.origins.delete(origin) !== true || attached.origins.size > 0) return;
@@ -155,11 +158,11 @@ export class SharedDocument implements Companion {
   }
 
   /**
-   * Resolves when everything up to now is on disk. Rejects if that cannot be.
-   * @param doc whose changes matter
+   * Resolves when all updates so far are on disk. Rejects if they cannot be saved.
+   * @param doc if given, the call also rejects if this document has edits that were withheld, or made after it detached
    */
   async whenSaved(doc?: Y.Doc): Promise<void> {
-    // A document that was attached in this turn joins in the next one.
+    // A document that was just attached joins in the next microtask.
     await Promise.resolve();
     await this.#disk.whenSaved();
     if (doc === undefined) return;
@@ -181,7 +184,7 @@ export class SharedDocument implements Companion {
       for (const attached of this.#attached.values()) this.#join(attached);
       await this.#disk.whenSaved();
     } catch {
-      // The group has an event about it.
+      // The group has emitted `not-saved` for a failed save.
     }
   }
 
@@ -189,7 +192,7 @@ export class SharedDocument implements Companion {
     if (this.#primary !== undefined) this.#disk.restored();
   }
 
-  /** Waits on while a large document comes, part by part. */
+  /** Waits for anti-entropy to finish, and keeps waiting while parts of a large document arrive. */
   async #caughtUp(): Promise<void> {
     const endMs = performance.now() + MAX_SYNC_MS;
     let parts: number;
@@ -199,7 +202,7 @@ export class SharedDocument implements Companion {
     } while (parts !== this.#parts && this.#isOpen && performance.now() < endMs);
   }
 
-  /** Brings a document and all others in step. */
+  /** Merges a newly attached document with the stored state and the other attached documents. */
   #join(attached: Attached): void {
     if (attached.stop !== undefined) return;
     const { doc, yjs } = attached;
@@ -219,7 +222,7 @@ export class SharedDocument implements Companion {
       if (!isEmpty && summaryOf(attached)[1] !== state)
         this.#changed(attached, yjs.encodeStateAsUpdate(doc, vector), true);
     }
-    // While nobody had it open here, we did not listen to what the neighbours have.
+    // Neighbours' summaries were ignored while the document was closed, so restart anti-entropy.
     if (before !== undefined && !wasOpen) this.#group.share(this.#name, this.#replica);
     this.#listen(attached);
   }
@@ -234,7 +237,7 @@ export class SharedDocument implements Companion {
     attached.stop = () => doc.off('update', changed);
   }
 
-  /** Puts a copy in the place of the app's document, before that gets a change of a reader. */
+  /** Swaps in a read-only replica for the app's document before a reader's first edit applies. */
   #guard(attached: Attached): void {
     const [group, { doc, yjs, origins }] = [this.#group, attached];
     const reason = `you can only read in this group, so your changes of ${this.#name} are neither saved nor sent`;
@@ -258,7 +261,7 @@ export class SharedDocument implements Companion {
     attached.unguard = () => doc.off('beforeTransaction', look);
   }
 
-  /** For a document that leaves in the turn in which it came: the app may have written to it. */
+  /** Takes the edits of a document that detaches before it has joined. */
   #takeFrom(attached: Attached): void {
     if (attached.doc.store.clients.size === 0) return;
     const copy = copyOf(attached);
@@ -270,12 +273,12 @@ export class SharedDocument implements Companion {
     copy.stop?.();
   }
 
-  /** Whether somebody here has the document open. Otherwise the content stays as it is. */
+  /** Whether a local `Y.Doc` is attached. While none is, remote updates are not merged. */
   get #isOpen(): boolean {
     return this.#primary !== undefined && [...this.#attached.values()].includes(this.#primary);
   }
 
-  /** The app can go on with a document that has left. Then a copy stands for what it was. */
+  /** The app may go on editing a detached document, so its state is copied before its next transaction. */
   #frozen(attached: Attached): Attached {
     attached.doc.once('beforeTransaction', () => {
       if (this.#primary === attached && !this.#isOpen) this.#primary = copyOf(attached);
@@ -296,7 +299,7 @@ export class SharedDocument implements Companion {
       try {
         applyAll(other, [update]);
       } catch {
-        // An observer of the app threw. The change is there.
+        // One of the app's observers threw. The update was applied nevertheless.
       }
     }
     this.#isForwarding = wasForwarding;
@@ -304,7 +307,7 @@ export class SharedDocument implements Companion {
     if (isOurs && this.#unsent.push(update) === 1) void this.#broadcast();
   }
 
-  /** Small changes reach those who are online at once. */
+  /** Broadcasts small updates once their save has ended. Larger ones are left to anti-entropy. */
   async #broadcast(): Promise<void> {
     await this.#disk.whenSaved().catch(() => undefined);
     const unsent = this.#unsent.splice(0);
@@ -326,18 +329,18 @@ export class SharedDocument implements Companion {
     try {
       this.#apply(data);
     } catch {
-      // Garbage from a member changes nothing.
+      // A malformed update from a member is ignored.
     }
   }
 
-  /** @returns whether it changed anything. @throws Error for garbage */
+  /** @returns whether the update changed the document @throws Error if the update is malformed */
   #apply(update: Uint8Array): boolean {
     const { store } = this.#primary!.doc;
     const before = this.#revision;
     const { pendingStructs, pendingDs } = store;
     applyAll(this.#primary!, [update]);
-    // Changes that build on missing ones would wait in the document, perhaps for ever. The next difference brings them
-    // with the missing ones.
+    // Yjs would buffer updates with missing dependencies, perhaps for ever. Drop them: the next delta brings them
+    // together with their dependencies.
     if (pendingStructs === null && store.pendingStructs !== null) {
       store.pendingStructs = null;
       this.#requestResync();
@@ -346,25 +349,25 @@ export class SharedDocument implements Companion {
     return this.#revision !== before;
   }
 
-  /** Sharing a document makes the group ask all neighbours for it. */
+  /** Sharing the replica again makes the group run anti-entropy with all neighbours. */
   #requestResync(): void {
     if (performance.now() < this.#resyncedMs + RESYNC_MS) return;
     this.#resyncedMs = performance.now();
     this.#group.share(this.#name, this.#replica);
   }
 
-  /** The disk had changes that nobody here knew. */
+  /** Merges updates that were found on disk after the store was replaced. */
   #found(changes: readonly Uint8Array[]): void {
     this.#summary = undefined;
     if (!this.#isOpen) this.#primary = copyOf(this.#primary!, changes);
     else applyAll(this.#primary!, changes);
   }
 
-  /** What somebody with this summary needs next. */
+  /** Returns the next part of the delta for a peer with the summary `theirs`. */
   #missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const [vector, state] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
     if (state === this.#currentSummary[1]) return undefined;
-    // Whoever asks needs time for the rest, too.
+    // Restart the linger timer, so that the peer has time to fetch the remaining parts.
     if (!this.#isOpen) void this.#endSoon();
     const { doc, yjs } = this.#primary!;
     const part = nextPart(yjs, doc, isBytes(vector) ? vector : undefined, {
@@ -384,7 +387,7 @@ export class SharedDocument implements Companion {
     return (this.#summary ??= summaryOf(this.#primary!));
   }
 
-  /** Once everything is on disk, and members had time to get it. If it cannot be saved, it stays in memory. */
+  /** Releases the document once it is saved and `LINGER_MS` has passed. If it cannot be saved, it stays in memory. */
   async #endSoon(): Promise<void> {
     try {
       await this.#disk.whenSaved();
@@ -406,7 +409,7 @@ export class SharedDocument implements Companion {
   }
 }
 
-/** The vector says which changes are there. The hash also says which text was deleted. */
+/** A state vector covers only insertions, so the summary adds a hash that also covers deletions. */
 function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {
   return [yjs.encodeStateVector(doc), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];
 }

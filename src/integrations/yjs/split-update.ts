@@ -1,6 +1,6 @@
 /**
- * Cuts the difference between two documents into parts. Each is an update that Yjs can apply at once: everything that
- * its changes build on is there already, or in the same part. Yjs itself only writes the whole difference.
+ * Splits the delta between two Yjs documents into parts of bounded size, in Yjs's update format v1. Each part applies
+ * at once: its dependencies are already at the receiver, or in the same part. Yjs itself encodes only whole deltas.
  */
 import type * as Y from 'yjs';
 import { concat } from '../../base/util/concat.ts';
@@ -10,38 +10,38 @@ type Struct = Y.Item | Y.GC;
 
 export interface UpdatePart {
   readonly update: Uint8Array;
-  /** Something is larger than any part may be. It is left out, with all that builds on it. */
+  /** Whether a value over `maxValueBytes` was left out, with everything that depends on it. */
   readonly isTooLarge: boolean;
 }
 
 export interface PartLimits {
-  /** A part has about so many bytes, unless a single value is larger. */
+  /** The approximate size of a part. A single value may exceed it. */
   readonly maxBytes: number;
-  /** A value of more bytes is too large. */
+  /** The size of the largest value that is sent at all. */
   readonly maxValueBytes: number;
 }
 
-/** The changes of one client. */
+/** The writer's position in the structs of one Yjs client. */
 interface ClientCursor {
   readonly structs: readonly Struct[];
-  /** What the other side has. */
+  /** The receiver's clock for this client, before this part. */
   readonly fromClock: number;
   readonly fromIndex: number;
-  /** What it will have with this part. */
+  /** The receiver's clock for this client, after this part. */
   clock: number;
   index: number;
-  /** The next change is too large, or builds on one that is. */
+  /** Whether the next struct is too large, or depends on one that is. */
   isStuck: boolean;
   readonly written: Uint8Array[];
 }
 
-/** A value is cut into no pieces smaller than this, in bytes, to fill a part (our choice). */
+/** The smallest piece into which a value is split to fill a part (our choice). */
 const MIN_PIECE_BYTES = 1_024;
 
 /**
- * The first part that somebody with this state vector needs. Deletions come with the text that they delete, and those
- * in older text with the last part.
- * @param vector `undefined` for somebody who has nothing
+ * Encodes the first part that a peer with this state vector needs. A deletion travels with the text that it deletes;
+ * deletions in text that the peer already has come with the last part.
+ * @param vector `undefined` for a peer that has nothing
  */
 export function nextPart(yjs: Yjs, doc: Y.Doc, vector: Uint8Array | undefined, limits: PartLimits): UpdatePart {
   return new PartWriter(yjs, doc, vector, limits).write();
@@ -72,7 +72,7 @@ class PartWriter {
 
   write(): UpdatePart {
     for (const client of this.#cursors.keys()) this.#fill(client);
-    // As Yjs does: the highest client first.
+    // Yjs's own encoder also writes the highest client id first.
     const written = [...this.#cursors].filter(([, cursor]) => cursor.written.length > 0).sort(([a], [b]) => b - a);
     const changes = written.flatMap(([client, cursor]) => [
       this.#numbers([cursor.written.length, client, cursor.fromClock]),
@@ -84,9 +84,9 @@ class PartWriter {
     };
   }
 
-  /** Takes everything of this client, after what it builds on, until the part is full. */
+  /** Writes one client's structs, each after its dependencies, until the part is full. */
   #fill(client: number): void {
-    // Each waits for a change of the one after it.
+    // A stack of clients, each waiting for a struct of the next.
     const waiting = [client];
     while (!this.#isFull) {
       const cursor = this.#cursors.get(waiting.at(-1)!)!;
@@ -101,20 +101,20 @@ class PartWriter {
     }
   }
 
-  /** A client of whom more has to be there before this change. */
+  /** Returns a client with an unwritten struct that `struct` depends on, if there is one. */
   #neededBy(struct: Struct): number | undefined {
     if (!('content' in struct)) return undefined;
     const { origin, rightOrigin, parent } = struct;
-    // Only the first one in a list or a text names its parent.
+    // Only the first item of a list or text refers to its parent.
     const ids = origin === null && rightOrigin === null ? [idOf(parent)] : [origin, rightOrigin];
     return ids.find((id) => id !== null && id.clock >= (this.#cursors.get(id.client)?.clock ?? 0))?.client;
   }
 
-  /** Takes a change, or as much of it as there is room for. @returns whether it is small enough */
+  /** Writes a struct, or as much of it as fits. @returns false if it exceeds `maxValueBytes` */
   #take(cursor: ClientCursor, struct: Struct): boolean {
     const offset = cursor.clock - struct.id.clock;
     const room = Math.max(this.#limits.maxBytes - this.#bytes, MIN_PIECE_BYTES);
-    // A letter takes a byte or more. How much a value takes, only its bytes tell.
+    // A character takes at least one byte. The size of other values is known only after encoding.
     let end = cutAt(struct, offset, offset + (isText(struct) ? room : 1));
     let bytes = this.#encoded(struct, offset, end);
     while (bytes.length < room / 2 && end < struct.length) {
@@ -141,7 +141,9 @@ class PartWriter {
     return encoder.toUint8Array();
   }
 
-  /** As numbers: how many clients, and for each its id, how many ranges, and their clocks and lengths. */
+  /**
+   * The delete set: the number of clients, then for each its id, its number of ranges, and their clocks and lengths.
+   */
   #deletions(): readonly number[] {
     const cursors = [...this.#cursors];
     const isLast = cursors.every(([, { index, structs, isStuck }]) => index === structs.length || isStuck);
@@ -149,7 +151,7 @@ class PartWriter {
       const ranges = isLast ? deletedIn(cursor, 0, 0) : deletedIn(cursor, cursor.fromIndex, cursor.fromClock);
       return ranges.length === 0 ? [] : [[client, ranges]];
     });
-    // Not with `flat`, and one by one: there may be a million.
+    // Neither `flat` nor spread: there may be a million numbers.
     const numbers = [all.length];
     for (const [client, ranges] of all.sort(([a], [b]) => b - a)) {
       numbers.push(client, ranges.length / 2);
@@ -165,7 +167,7 @@ class PartWriter {
   }
 }
 
-/** Garbage from a member counts as nothing. */
+/** Decodes a state vector. A malformed one counts as empty. */
 function decoded(yjs: Yjs, vector: Uint8Array): ReadonlyMap<number, number> {
   try {
     return yjs.decodeStateVector(vector);
@@ -178,13 +180,13 @@ function endOf(struct: Struct): number {
   return struct.id.clock + struct.length;
 }
 
-/** The item that has this list, text or map. `null` for one at the top of the document. */
+/** The id of the item that contains a list, text or map; `null` for a root type. */
 function idOf(parent: Y.Item['parent']): Y.ID | null {
   if (parent === null || typeof parent !== 'object') return null;
   return 'clock' in parent ? parent : (parent._item?.id ?? null);
 }
 
-/** Ranges of what is deleted from there to the clock that the other side will have: clock, length, clock, length … */
+/** Lists the deleted ranges from `fromClock` up to the cursor's clock, flattened: clock, length, clock, length … */
 function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fromClock: number): number[] {
   const ranges: number[] = [];
   let lastEnd = -1;
@@ -200,7 +202,7 @@ function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fro
   return ranges;
 }
 
-/** Text, and values in a list, can be divided. */
+/** Returns a struct's content if it can be split: text, or a run of list values. */
 function partsOf(struct: Struct): string | readonly unknown[] | undefined {
   if (!('content' in struct)) return undefined;
   const { str, arr } = struct.content as { readonly str?: string; readonly arr?: readonly unknown[] };
@@ -211,12 +213,12 @@ function isText(struct: Struct): boolean {
   return typeof partsOf(struct) === 'string';
 }
 
-/** The next place at or before `end` where a change can be divided. */
+/** Returns the offset near `end` at which a struct can be split, or its length if it cannot. */
 function cutAt(struct: Struct, offset: number, end: number): number {
   const parts = partsOf(struct);
   if (parts === undefined || end >= struct.length) return struct.length;
   const cut = Math.max(end, offset + 1);
-  // Some signs take two places, and must stay together.
+  // Never split a UTF-16 surrogate pair.
   const isInside = typeof parts === 'string' && /^[\uD800-\uDBFF]$/.test(parts[cut - 1]!);
   return isInside ? Math.min(cut + 1, struct.length) : cut;
 }

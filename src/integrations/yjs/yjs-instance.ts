@@ -1,17 +1,18 @@
 /**
- * Finds the copy of Yjs that made a document. Copies do not know each other's classes, so only that one may change it.
+ * Finds the instance of Yjs that created a document. An app may load several, and their classes are incompatible, so
+ * only that instance may change the document.
  */
 import * as Y from 'yjs';
 import { HearsayError } from '../../base/errors.ts';
 
 export type Yjs = typeof Y;
 
-/** The copy that hearsay imports. */
+/** The instance of Yjs that hearsay imports. */
 export const importedYjs: Yjs = Y;
 
 /**
- * @param known copies that may have made it
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if it is none, or made by a copy that we cannot reach
+ * @param known the instances that may have created the document
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if `doc` is no document, or comes from an unreachable instance
  */
 export function yjsOf(doc: Y.Doc, known: Iterable<Yjs> = [Y]): Yjs {
   const isFrom = (yjs: Yjs | undefined): boolean => yjs !== undefined && doc instanceof yjs.Doc;
@@ -28,7 +29,7 @@ export function yjsOf(doc: Y.Doc, known: Iterable<Yjs> = [Y]): Yjs {
   });
 }
 
-/** What `require('yjs')` gives in Node. There, apps in CommonJS have a copy of their own. */
+/** Returns Node's `require('yjs')`, a separate instance that CommonJS apps use. */
 function requiredYjs(): Yjs | undefined {
   const { process } = globalThis as { readonly process?: { getBuiltinModule?(name: string): unknown } };
   const module = process?.getBuiltinModule?.('node:module') as

@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
 
-/** Where a person's own node lives, unless `--dir` or `HEARSAY_DIR` says otherwise. */
+/** The directory of the user's node, unless `--dir` or `HEARSAY_DIR` names another. */
 export const HOME: string = join(homedir(), '.hearsay');
 
 /** The values of {@link homeDirOption} and {@link jsonOption}. */
@@ -12,7 +12,7 @@ export interface CommonOptions {
   readonly json?: true;
 }
 
-/** Any number. Whoever uses it checks the range. */
+/** Parses any number. The caller checks the range. */
 export function parseNumber(text: string): number {
   const value = text.trim() === '' ? NaN : Number(text);
   if (Number.isNaN(value)) throw new InvalidArgumentError('Expected a number.');
@@ -23,7 +23,7 @@ export function parseNumbers(text: string): readonly number[] {
   return text.split(',').map(parseNumber);
 }
 
-/** The gossip config's `pass`. */
+/** Parses the `pass` field of the gossip config. */
 export function parsePass(text: string): boolean | 'stem' {
   if (text === 'stem') return text;
   if (text === 'true' || text === 'false') return text === 'true';
@@ -34,7 +34,7 @@ export function portOption(): Option {
   return new Option('-p, --port <port>', 'port to listen on; 0 picks a free port').argParser(parseNumber).default(0);
 }
 
-/** For commands with a node of their own, which friends can reach. */
+/** `--host-alias`, for commands that run a node which peers can dial. */
 export function hostOption(): Option {
   return new Option(
     '-a, --host-alias <host>',
@@ -56,7 +56,7 @@ export function dirOption(): Option {
   return new Option('-d, --dir <directory>', "the node's directory").env('HEARSAY_DIR');
 }
 
-/** For all commands but `up`, which by default keeps nothing. */
+/** `--dir` with its default, for all commands but `up`, which by default persists nothing. */
 export function homeDirOption(): Option {
   return dirOption().default(HOME, '~/.hearsay');
 }

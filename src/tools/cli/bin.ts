@@ -3,14 +3,14 @@
 import { isMainThread } from 'node:worker_threads';
 import { main, simulateInThread } from '#command';
 
-// A broken pipe must not end the process, or a node would not close. Commands that go on for long listen, too.
-// A reader such as `head` closes the pipe when it has enough, which is no failure.
+// A broken pipe must not end the process before its node has closed; long-running commands handle it in `Shutdown`. A
+// reader such as `head` closes the pipe when it has enough, which is no failure.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') process.exitCode = 1;
 });
 process.stderr.on('error', () => undefined);
 
-// The simulator's thread begins with this file, too, if all of the command is one file.
+// When the command is bundled into one file, the simulator's worker thread starts from this file, too.
 if (isMainThread) {
   const terminal = { input: process.stdin, output: process.stdout, errors: process.stderr };
   const code = await main(process.argv.slice(2), terminal, simulateInThread);

@@ -1,3 +1,3 @@
-/** The command, without what starts it. */
+/** The entry point `#command`: the CLI's functions, without the side effects of bin.ts. */
 export { main } from './main.ts';
 export { simulateInThread } from './sim-thread.ts';

@@ -1,4 +1,4 @@
-/** Sends requests to a running node, through its control socket. */
+/** The client of a running node's control socket, which speaks newline-delimited JSON. */
 import { connect } from 'node:net';
 import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
 import type { Subscriber } from 'rxjs';
@@ -7,11 +7,12 @@ import { HOME } from './arguments.ts';
 import { controlPath, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
 import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
 
-/** Redeeming an invite can wait twice for up to 60 s. */
+/** The timeout of a request. The slowest one, redeeming an invite, can wait twice for up to 60 s. */
 const ANSWER_TIMEOUT_MS = 130_000;
 
 /**
- * @throws HearsayError `HEARSAY_UNREACHABLE` if no node is running there, `HEARSAY_TOO_LARGE`, `HEARSAY_TIMEOUT`,
+ * Sends a request, and resolves with the first reply.
+ * @throws HearsayError `HEARSAY_UNREACHABLE` if no node is running in `dir`, `HEARSAY_TOO_LARGE`, `HEARSAY_TIMEOUT`,
  *   `HEARSAY_CLOSED`, or the node's own error
  */
 export async function ask(dir: string, request: ControlRequest): Promise<unknown> {
@@ -30,7 +31,7 @@ export async function ask(dir: string, request: ControlRequest): Promise<unknown
   return firstValueFrom(follow(dir, request).pipe(timeout({ first: ANSWER_TIMEOUT_MS, with: () => throwError(late) })));
 }
 
-/** Whether a node is running there, and takes commands. */
+/** Whether a node is running in `dir` and answers on its control socket. */
 export function isRunning(dir: string): Promise<boolean> {
   return ask(dir, { do: 'status' }).then(
     () => true,
@@ -38,12 +39,12 @@ export function isRunning(dir: string): Promise<boolean> {
   );
 }
 
-/** Emits all replies. Fails as {@link ask} does, and when the node ends. */
+/** Sends a request, and emits all its replies. Fails as {@link ask} does, and when the node stops. */
 export function follow(dir: string, request: ControlRequest): Observable<unknown> {
   return new Observable((subscriber) => {
     const socket = connect(controlPath(dir), () => socket.write(`${JSON.stringify(request)}\n`)).setEncoding('utf8');
     const line: string[] = [];
-    // Not with `readline`: for that, a line also ends with a U+2028, which a friend may have written.
+    // `readline` would also split at U+2028, which a peer's text may contain.
     socket.on('data', (text: string) => {
       for (const [i, part] of text.split('\n').entries()) {
         if (i > 0) emitReply(subscriber, line.splice(0).join(''));
@@ -75,7 +76,7 @@ function noNode(dir: string, cause: NodeJS.ErrnoException): HearsayError {
   return new HearsayError('HEARSAY_UNREACHABLE', { field: '--dir', message, value: dir, cause });
 }
 
-/** The line that runs a node there, with a page. */
+/** Returns the command line that starts a node with its web page in `dir`. */
 export function startCommandFor(dir: string): string {
   return dir === HOME ? 'hearsay' : `hearsay --dir ${dir}`;
 }

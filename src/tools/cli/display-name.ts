@@ -1,4 +1,4 @@
-/** What friends call the user: the last `--name` that was given for a directory, or else the user name. */
+/** Persists the user's display name: the last `--name` given for a directory, or else the system's user name. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ export async function readName(dir: string): Promise<string> {
   return readFile(join(dir, 'name'), 'utf8').then((text) => text.trim() || userName(), userName);
 }
 
-/** Call it once the node has started, so that it has checked the name. */
+/** Call this after the node has started, so that the node has validated the name. */
 export async function saveName(dir: string, name: string | undefined): Promise<void> {
   if (name !== undefined) await writeFile(join(dir, 'name'), name);
 }

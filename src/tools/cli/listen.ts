@@ -1,4 +1,4 @@
-/** Where the node of a command listens: `--port` and `--host-alias`. */
+/** Turns `--port` and `--host-alias` into a node's listen and announce addresses. */
 import { expect } from '../../base/errors.ts';
 import type { NodeOptions } from '../../node/options.ts';
 import { readAddress } from '../../transport/address/address.ts';
@@ -7,11 +7,11 @@ import { wsTransport } from '../../transport/ws/ws.ts';
 import { friendPage, friendPageOf } from '../web/server/friend-page.ts';
 
 export const MAX_PORT = 65_535;
-/** Other machines cannot connect to this address. */
+/** The host alias that restricts a node to loopback. */
 export const LOCAL = 'localhost';
 
 /**
- * Without an alias: on all networks of this computer.
+ * Without an alias, the node listens on all interfaces.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
  */
 export async function listenOptions(
@@ -20,7 +20,7 @@ export async function listenOptions(
   port: number,
 ): Promise<Pick<NodeOptions, 'listen' | 'announce'>> {
   expect(isPort(port), '--port', `to be a whole number from 0 to ${MAX_PORT}`, port);
-  // The node chooses a port, and keeps it.
+  // Without `listen`, the node picks a port and reuses it at later starts.
   if (alias === undefined) return port === 0 && scheme === 'ws' ? {} : { listen: `${scheme}://0.0.0.0:${port}` };
   if (alias === LOCAL) return { listen: `${scheme}://${LOCAL}:${port}` };
   if (alias === 'router') return { listen: `${scheme}://0.0.0.0:${port}`, announce: alias };
@@ -41,7 +41,7 @@ export function pageForFriends(): Required<Pick<NodeOptions, 'transports'>> {
   return { transports: [wsTransport({ page: friendPage }), rtcTransport()] };
 }
 
-/** An invite as a browser can open it, if the node with these addresses serves that page. */
+/** Returns an invite as a URL for browsers, if the node with these addresses serves the friend page. */
 export async function inBrowser(link: string, addresses: readonly string[]): Promise<string | undefined> {
   const page = await friendPageOf({ addresses });
   return page === undefined ? undefined : `${page}#${link}`;

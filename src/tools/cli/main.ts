@@ -1,4 +1,4 @@
-/** Runs the `hearsay` command, from its arguments to its exit code. */
+/** The `hearsay` CLI: parses the arguments, runs a command, and returns its exit code. See docs/reference/cli.md. */
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { HearsayError } from '../../base/errors.ts';
@@ -21,14 +21,14 @@ import type { Terminal } from './terminal.ts';
 
 const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 
-/** The codes of errors in what the user typed. */
+/** Error codes that count as usage errors. */
 const USAGE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'HEARSAY_BAD_ADDRESS',
   'HEARSAY_BAD_CONFIG',
   'HEARSAY_BAD_PEER_ID',
 ]);
 
-/** These options need no command. All others are those of `up`. */
+/** The flags that work without a command. Any other leading flag implies `up`. */
 const GLOBAL_FLAGS: ReadonlySet<string> = new Set(['-h', '--help', '-V', '--version']);
 
 /** Never throws. An error becomes one line on standard error. */
@@ -37,7 +37,7 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
   try {
     const words = withCommand(args).map(hyphenated);
     const hearsay = program(terminal, () => (failed = true));
-    // Only its own command and the help need the simulator.
+    // Load the simulator only for `sim` and the help.
     if (hearsay.commands.every((command) => command.name() !== words[0])) {
       const { addSim } = await import('./commands/sim.ts');
       addSim(hearsay, terminal, simulator);
@@ -47,16 +47,14 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
   } catch (error) {
     // Commander has printed the message. It also throws after `--help`, with exit code 0.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
-    // The reader of our output has had enough.
+    // The reader of standard output closed the pipe, which is no failure.
     if ((error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE') return EXIT.ok;
     note(terminal, `hearsay: ${explain(error)}`, 'red');
     return error instanceof HearsayError && USAGE.has(error.code) ? EXIT.usage : EXIT.failed;
   }
 }
 
-/**
- * Without a command, `hearsay` shows a page, and keeps its data. `HEARSAY_DIR` wins over our directory, as everywhere.
- */
+/** Without a command, `hearsay` means `up --web` in `~/.hearsay`, or in `HEARSAY_DIR` if that is set. */
 function withCommand(args: readonly string[]): readonly string[] {
   const [first = '--web'] = args;
   if (!first.startsWith('-') || GLOBAL_FLAGS.has(first)) return args;
@@ -68,7 +66,7 @@ function hyphenated(arg: string): string {
   return arg.replace(/^--[a-z_]+/, (flag) => flag.replaceAll('_', '-'));
 }
 
-/** @param failed for commands that go on after an error and have printed it */
+/** @param failed sets the exit code, for commands that print an error and continue */
 function program(terminal: Terminal, failed: () => void): Command {
   const { output, errors } = terminal;
   const hearsay = new Command('hearsay')
@@ -104,7 +102,7 @@ function explain(error: unknown): string {
   return `${CLI_MESSAGES[error.code]?.(error) ?? error.message} (${error.code})`;
 }
 
-/** Messages that name the option which helps. */
+/** Replacements for error messages, which name the flag that solves the problem. */
 const CLI_MESSAGES: Partial<Record<ErrorCode, (error: HearsayError) => string>> = {
   HEARSAY_PORT_IN_USE: ({ field, value }) =>
     `${String(value)} is in use. Choose another ${field === 'port' ? 'port for --web' : '--port'}.`,

@@ -1,10 +1,10 @@
-/** Writes files that nobody else may read, and that never take the place of another one. */
+/** Creates a file exclusively (`O_EXCL`), readable only by its owner. */
 import { open, rm } from 'node:fs/promises';
 import { HearsayError } from '../../base/errors.ts';
 
 /**
- * @param make the content. It begins once the file is there, so nobody waits for something that cannot be written
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if there is such a file, `HEARSAY_STORE_FAILED`. Then nothing is left of it
+ * @param make produces the content. It runs after the file is created, so that an unwritable path fails early
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if the file exists, or `HEARSAY_STORE_FAILED`. No partial file is left
  */
 export async function writeNewFile<T extends { readonly data: Uint8Array }>(
   path: string,

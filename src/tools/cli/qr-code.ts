@@ -1,13 +1,13 @@
-/** Shows a link as a QR code, for the camera of a phone. */
+/** Draws a link as a QR code in the terminal. */
 import { showsColours, styled } from './terminal.ts';
 import type { Terminal } from './terminal.ts';
 
-/** White squares around the code. Cameras need them. */
+/** The quiet zone around the code, in modules. Scanners need it. */
 const MARGIN = 2;
-/** Two squares in one character: white above, white below. */
+/** One character draws two modules. Bit 1 of the index means white above, bit 0 white below. */
 const SQUARES = [' ', '▄', '▀', '█'];
 
-/** Writes it to standard error, so that a pipe carries the link alone. */
+/** Writes the QR code to standard error, so that standard output has only the link. */
 export async function showCode({ errors }: Terminal, link: string): Promise<void> {
   const { generate } = await import('lean-qr');
   const code = generate(link);
@@ -15,7 +15,7 @@ export async function showCode({ errors }: Terminal, link: string): Promise<void
   const isWhite = (x: number, y: number): number => (code.get(x, y) ? 0 : 1);
   for (const y of places.filter((_, i) => i % 2 === 0)) {
     const line = places.map((x) => SQUARES[2 * isWhite(x, y) + isWhite(x, y + 1)]).join('');
-    // Without colours, most terminals are dark.
+    // Without colours, assume a dark background, as most terminals have.
     errors.write(`${showsColours(errors) ? styled(errors, ['whiteBright', 'bgBlack'], line) : line}\n`);
   }
 }

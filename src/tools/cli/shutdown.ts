@@ -1,4 +1,4 @@
-/** Ends a command that runs until it is interrupted. */
+/** Graceful shutdown of a long-running command on SIGINT, SIGTERM or SIGHUP. */
 import { note } from './terminal.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -28,7 +28,7 @@ export class Shutdown {
     return this.#isRequested;
   }
 
-  /** Does the same as a signal. */
+  /** Requests the shutdown, as a first signal does. */
   request(): void {
     this.#isRequested = true;
     this.#resolve();

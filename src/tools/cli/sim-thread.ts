@@ -1,6 +1,6 @@
 /**
- * Runs the simulator in its own thread, which can have a larger heap. Most objects of a simulation are messages on
- * their way. They outlive a young generation of the usual size, and would be copied twice before they are collected.
+ * Runs the simulator in a worker thread, which can have a larger heap. Most objects of a simulation are messages in
+ * flight. They outlive V8's default young generation, and would be copied twice before they are collected.
  */
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { HearsayError } from '../../base/errors.ts';
@@ -9,7 +9,7 @@ import type { Scenario, SimulateOptions, SimulationResult } from '../sim/index.t
 
 /** Three semi-spaces of 128 MiB. With Node's default of 16 MiB, 10,000 nodes take 56 s instead of 46. */
 const YOUNG_GENERATION_MB = 384;
-/** 100,000 nodes need 4 GB. Node's default depends on the machine. */
+/** The heap limit: 100,000 nodes need 4 GB, and Node's default depends on the machine. */
 const OLD_GENERATION_MB = 16_384;
 
 interface Task {
@@ -39,7 +39,7 @@ export async function simulateInThread(
   });
 }
 
-/** Runs in the thread. */
+/** The worker thread's entry point. */
 async function run({ scenario, options }: Task, report: (report: ThreadMessage) => void): Promise<void> {
   const { simulate } = await import('../sim/index.ts');
   try {

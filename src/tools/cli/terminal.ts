@@ -1,10 +1,12 @@
-/** Writes data to standard output and everything else to standard error, so that a pipe carries data alone. */
+/**
+ * The CLI's output: data goes to standard output, and everything else to standard error, so that a pipe gets only data.
+ */
 import type { Readable, Writable } from 'node:stream';
 import { styleText } from 'node:util';
 import { oneLine } from '../../marks/names.ts';
 import { jsonOf } from '../../base/util/payload-text.ts';
 
-/** The three streams of a process. Tests bring their own. */
+/** The standard streams of the process. Tests inject their own. */
 export interface Terminal {
   readonly input: Readable & { readonly isTTY?: boolean };
   readonly output: TerminalStream;
@@ -35,12 +37,12 @@ export function print(terminal: Terminal, asJson: true | undefined, value: unkno
   for (const text of asJson === true ? [plainJson(value)] : lines) line(terminal, text);
 }
 
-/** Writes a line to standard error. It may quote peers, as errors do. */
+/** Writes a line to standard error. It replaces control characters, since errors may quote peers. */
 export function note(terminal: Terminal, text: string, style: Style = 'dim'): void {
   terminal.errors.write(`${styled(terminal.errors, style, printable(text))}\n`);
 }
 
-/** JSON without characters that a terminal could act on. Escaped, they mean the same. */
+/** Serialises JSON with control characters escaped, so that a terminal cannot interpret them. */
 export function plainJson(value: unknown, space?: number): string {
   const escaped = (character: string): string =>
     Array.from(
@@ -50,7 +52,7 @@ export function plainJson(value: unknown, space?: number): string {
   return jsonOf(value, space).replace(/(?!\n)\p{C}/gu, escaped);
 }
 
-/** Replaces control characters in a peer's text, which could move the cursor or worse. */
+/** Replaces control characters in a peer's text, which could inject terminal escape sequences. */
 export function printable(text: string): string {
   return oneLine(text, '\u00b7');
 }

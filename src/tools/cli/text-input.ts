@@ -1,4 +1,4 @@
-/** Reads the text of files that people type, whichever editor saved them. */
+/** Decodes text from files and standard input, in UTF-8 or UTF-16, with a bound on a stream's line length. */
 import { Buffer } from 'node:buffer';
 import { Transform } from 'node:stream';
 import type { Readable } from 'node:stream';
@@ -9,14 +9,14 @@ import { HearsayError } from '../../base/errors.ts';
 export const MAX_LINE_CHARACTERS: number = 2 ** 20;
 const BOM_BYTES = 2;
 
-/** UTF-8 or, after a byte order mark, UTF-16. Lines end with `\n`. */
+/** Decodes UTF-8 or, after a byte order mark, UTF-16. Normalises CRLF to `\n`. */
 export function textOf(bytes: Buffer): string {
   return decoderFor(bytes).decode(bytes).replaceAll('\r\n', '\n');
 }
 
 /**
- * The same text from a stream, such as a file that is piped into the command. Its lines end as they did. Of a line that
- * is too long, it passes on just enough for {@link expectWholeLine} to refuse it.
+ * Decodes a stream as {@link textOf} does, but preserves its line endings. An overlong line is truncated to just over
+ * the limit, so that {@link expectWholeLine} refuses it.
  */
 export function textStream(input: Readable): Readable {
   let decoder: TextDecoder | undefined;
@@ -60,19 +60,19 @@ export function expectWholeLine(text: string): void {
     });
 }
 
-/** A warning about a line whose bytes were not UTF-8, if it is one. */
+/** Returns a warning if a line has U+FFFD, the sign that its bytes were not UTF-8. */
 export function encodingWarning(text: string): string | undefined {
   return text.includes('\ufffd')
     ? 'A line is not in UTF-8, so it has \ufffd in place of some characters. Convert the input, such as with iconv.'
     : undefined;
 }
 
-/** It leaves out the mark. */
+/** Picks a decoder by the byte order mark. The decoder strips the mark. */
 function decoderFor(start: Buffer): TextDecoder {
   return new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[start.toString('hex', 0, 2)]);
 }
 
-/** A password without the empty lines around it. */
+/** Strips the blank lines around a password. */
 export function passwordOf(text: string): string {
   return text.replace(/\n\s*$/, '').replace(/^\s*\n/, '');
 }

@@ -1,6 +1,6 @@
 /**
- * An attacker that wants to be every honest node's only neighbour. It joins all the time, accepts every link and never
- * drops one, links to newcomers whose ForwardJoin passes, and names only other attackers. Pure.
+ * An eclipse attacker on HyParView, which tries to be every honest node's only neighbour. It joins continually, accepts
+ * every link and drops none, links to the joiner of each ForwardJoin, and advertises only other attackers. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_CONTACTS } from '../../network/hyparview/config.ts';

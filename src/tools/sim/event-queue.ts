@@ -1,4 +1,4 @@
-/** A virtual clock and what is planned on it. Pure. */
+/** The event queue and virtual clock of a discrete-event simulation. Sans-I/O. */
 import { Heap } from './heap.ts';
 
 export class DiscreteEventQueue {
@@ -9,12 +9,12 @@ export class DiscreteEventQueue {
     return this.#nowMs;
   }
 
-  /** What is planned for the same time runs in the order it was added. */
+  /** Schedules an event. Events for the same time run in insertion order. */
   add(atMs: number, run: () => void): void {
     this.#heap.push(atMs, run);
   }
 
-  /** Runs all that is due by `untilMs`, and sets the clock to it. */
+  /** Runs all events due by `untilMs`, and sets the clock to that time. */
   runUntil(untilMs: number): void {
     while (this.#heap.nextMs <= untilMs) {
       this.#nowMs = this.#heap.nextMs;

@@ -1,10 +1,10 @@
-/** Measures graphs: paths, floods, clustering, degrees and components. Pure. */
+/** Graph metrics: shortest paths, flooding, clustering, degrees and connected components. Sans-I/O. */
 import { sample } from '../../network/hyparview/random-choice.ts';
 import type { Random } from '../../base/random.ts';
 
 /**
- * A directed graph with nodes from 0 to `size` - 1. The arcs of node i are `targets[starts[i]]` to
- * `targets[starts[i + 1] - 1]`.
+ * A directed graph in compressed sparse row form, with nodes from 0 to `size` - 1. The arcs of node i are
+ * `targets[starts[i]]` to `targets[starts[i + 1] - 1]`.
  */
 export interface Graph {
   readonly size: number;
@@ -12,7 +12,7 @@ export interface Graph {
   readonly targets: Int32Array;
 }
 
-/** Takes the arcs of each node, and drops those that lead out of the graph. */
+/** Builds a graph from adjacency lists. Arcs to nodes outside the graph are dropped. */
 export function graphOf(arcs: readonly (readonly number[])[]): Graph {
   const size = arcs.length;
   const starts = new Int32Array(size + 1);
@@ -36,7 +36,7 @@ export function fullDegreeShare(graph: Graph, full: number): number {
   return graph.size === 0 ? 1 : count / graph.size;
 }
 
-/** Arcs without an arc back. */
+/** Counts the arcs that have no reverse arc. */
 export function asymmetricArcs(graph: Graph): number {
   let count = 0;
   for (let node = 0; node < graph.size; node += 1) {
@@ -109,18 +109,19 @@ export function averageShortestPath(graph: Graph, sources: number, random: Rando
   return paths === 0 ? 0 : sum / paths;
 }
 
-/** What becomes of a message that every node sends to all neighbours but the one it came from. */
+/** The result of flooding one message: each node forwards it to all neighbours but the sender. */
 export interface Flood {
-  /** Those that have the message, nearest first. The first is the source. */
+  /** The nodes that were reached, nearest first. The first is the source. */
   readonly nodes: Int32Array;
-  /** By node. -1: it does not get the message. */
+  /** Each node's distance from the source; -1 if it was not reached. */
   readonly hops: Int32Array;
-  /** That arrived, including repeats. */
+  /** The number of copies received, including duplicates. */
   readonly copies: number;
 }
 
 /**
- * All links are equally slow, as in the paper's simulator, so every first copy takes a shortest path.
+ * Floods by breadth-first search. All links are equally slow, as in the HyParView paper's simulator, so every first
+ * copy takes a shortest path.
  * @param maxHops 1 reaches the neighbours of the source only
  */
 export function flood({ size, starts, targets }: Graph, source: number, maxHops: number = Infinity): Flood {

@@ -1,9 +1,9 @@
-/** A binary heap by time. Items with equal times come out in the order they went in. Pure. */
+/** A binary min-heap keyed by time. Items with equal times come out in insertion order. Sans-I/O. */
 
 const FIRST_CAPACITY = 1_024;
 
 export class Heap<T> {
-  // Kept apart from the items, so that comparisons touch no object.
+  // The keys are stored apart from the items, so that comparisons touch no object.
   #times: Float64Array = new Float64Array(FIRST_CAPACITY);
   #orders: Float64Array = new Float64Array(FIRST_CAPACITY);
   readonly #items: (T | undefined)[] = [];
@@ -44,7 +44,7 @@ export class Heap<T> {
     return first;
   }
 
-  /** Puts an item back in from the top down. */
+  /** Sifts an item down from the root. */
   #sink(atMs: number, order: number, item: T): void {
     let hole = 0;
     for (;;) {

@@ -1,7 +1,7 @@
 /**
- * The simulator: runs the package's own cores by the thousand, or your app on real nodes, on a virtual clock. The same
- * options and seed give the same run. This file also measures time and memory; everything outside of `town` and
- * `removal` is pure.
+ * `hearsay/sim`: a deterministic discrete-event simulator (docs/internals/simulator.md). `simulate` runs thousands of hearsay's
+ * protocol cores, and `simulateApp` runs your app on real nodes. The same options and seed give the same run.
+ * Only `apps`, `removal` and this file, which measures time and memory, depend on the platform.
  */
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import { expectObject } from '../../base/argument-checks.ts';
@@ -56,7 +56,7 @@ export type HeardMessage = ObservedMessage;
 /** @deprecated Use {@link MessageDelivery}, the same type. */
 export type Hearing = MessageDelivery;
 
-/** In the order of `hearsay sim --help`. */
+/** The figures of each scenario, in the order of `hearsay sim --help`. */
 export interface ScenarioFigures {
   readonly overlay: ReturnType<typeof runOverlay>['figures'];
   readonly crash: ReturnType<typeof runCrash>['figures'];
@@ -103,9 +103,9 @@ export interface RunFacts<Name extends Scenario = Scenario> {
   readonly seed: number;
   /** A hash of every input of every core and its time, as 16 hex digits. Equal runs have equal hashes. */
   readonly traceHash: string;
-  /** Real time that the run took. */
+  /** The run's wall-clock duration. */
   readonly elapsedMs: number;
-  /** The most memory this process has held so far. */
+  /** The peak resident set size of this process so far. */
   readonly rssBytes: number;
 }
 
@@ -148,7 +148,7 @@ const MAX_NODES = 1_000_000;
 const MAX_MESSAGES = 1_000_000;
 const MAX_CYCLES = 100_000;
 const MAX_LATENCY_MS = 60_000;
-/** For each honest node. */
+/** The most attackers per honest node. */
 const MAX_ATTACKERS = 10;
 const MAX_LINKED = 1_000;
 const MIN_SURVIVORS = 2;

@@ -1,15 +1,15 @@
-/** The latency of each link, and how much longer a message may take. Pure. */
+/** The latency and jitter model of the overlay simulation. Sans-I/O. */
 import { mix32 } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import type { NodeIndex } from './nodes.ts';
 
-// Taken once: where globals are looked up slowly, as in a test runner's sandbox, the look-up is most of the cost.
+// Bound once, because global look-ups dominate the cost in a test runner's sandbox.
 const { max, min } = Math;
 
 export interface LatencyOptions {
-  /** One way, in ms. Each link gets a random whole number from the first to the last. */
+  /** The range of one-way latencies. Each link gets a random integer in it, bounds included. */
   readonly latencyMs: readonly [number, number];
-  /** The most that a message can be late, as a share of its link's latency, 0 to 1. */
+  /** The largest extra delay of a message, as a share of its link's latency, 0 to 1. */
   readonly jitterShare: number;
 }
 
@@ -24,13 +24,13 @@ export class Latencies {
     this.#random = random;
   }
 
-  /** In ms. The same both ways. */
+  /** The link's base latency in ms, which is symmetric. */
   ofLink(a: NodeIndex, b: NodeIndex): number {
     const [first, last] = this.#options.latencyMs;
     return first + (mix32(this.#seed ^ mix32(min(a, b) * 0x9e3779b1 + max(a, b))) % (last - first + 1));
   }
 
-  /** In ms. */
+  /** One message's latency in ms, including jitter. */
   ofMessage(from: NodeIndex, to: NodeIndex): number {
     const { jitterShare } = this.#options;
     const ownMs = this.ofLink(from, to);

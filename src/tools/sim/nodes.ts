@@ -1,14 +1,14 @@
-/** The nodes of a simulated network, and the codes of their inputs in the trace. Pure. */
+/** The nodes of the overlay simulation, and the codes of their inputs in the trace hash. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
 
 /** Nodes are numbered from 0, in the order they were added. */
 export type NodeIndex = number;
 
-/** Decides what a node does. Honest nodes run the overlay core; scenarios can add others. */
+/** A node's behaviour. Honest nodes run the HyParView core; scenarios can add others. */
 export interface Actor {
   input(input: OverlayInput): void;
-  /** The time set with {@link SimulatedNetwork.wake} has come. */
+  /** Called at the time set with {@link SimulatedNetwork.wake}. */
   wake(): void;
   readonly neighbors: readonly PeerId[];
 }
@@ -18,13 +18,15 @@ export interface SimulatedNode {
   readonly contact: OverlayContact;
   actor: Actor;
   alive: boolean;
-  /** Its part of a network that is cut. */
+  /** The node's side of a network partition. */
   side: number;
-  /** By node: when the last message sent to it arrives. Has an entry for each link that is open at this end. */
+  /**
+   * For each link that is open at this end: the arrival time of the last message sent on it, which keeps links FIFO.
+   */
   readonly openLinks: Map<NodeIndex, number>;
 }
 
-/** For the trace. */
+/** The number that stands for each input and message type in the trace hash. */
 export const INPUT_CODES: Readonly<Record<OverlayInput['type'] | OverlayMessage['type'], number>> = {
   Started: 1,
   RecordChanged: 2,
@@ -47,7 +49,7 @@ export const INPUT_CODES: Readonly<Record<OverlayInput['type'] | OverlayMessage[
   ShuffleReply: 17,
 };
 
-/** A node without an actor. */
+/** Creates a node whose actor does nothing. */
 export function newNode(index: NodeIndex): SimulatedNode {
   return {
     index,
@@ -61,7 +63,7 @@ export function newNode(index: NodeIndex): SimulatedNode {
 
 const IDLE: Actor = { input: () => undefined, wake: () => undefined, neighbors: [] };
 
-/** Fast to compare: the digits that differ come first, and property names are interned, so V8 compares pointers. */
+/** Makes an id that is fast to compare: its distinct digits come first, and V8 interns property names. */
 function peerIdOf(index: NodeIndex): PeerId {
   const [interned] = Object.keys({ [index.toString(16).padStart(8, '0').padEnd(64, '0')]: 0 });
   return interned as PeerId;

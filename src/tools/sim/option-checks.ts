@@ -1,4 +1,4 @@
-/** Checks of options that scenarios and {@link simulateApp} share. Pure. */
+/** Validates the options that the scenarios and {@link simulateApp} share. Sans-I/O. */
 import { expect } from '../../base/errors.ts';
 
 export function expectOneOf(field: string, value: string, allowed: readonly string[]): void {

@@ -1,4 +1,4 @@
-/** Prints the result of a simulation. Pure. */
+/** Formats a simulation's result for the terminal. Sans-I/O. */
 
 /** One line for each figure, and a table for each list. */
 export function reportLines(result: Readonly<Record<string, unknown>>): string[] {

@@ -1,7 +1,7 @@
 /**
- * A network on a virtual clock: the shell of thousands of overlay cores. Pure.
- * It simulates links, crashes and cuts, and knows nothing of the protocol. Messages arrive in order or not at all.
- * Each end of a link closes separately: the other end notices one latency later.
+ * A network on a virtual clock that drives thousands of overlay cores. It simulates links, crashes and partitions, and
+ * knows nothing of the protocol. Messages arrive in order or not at all. Each end of a link closes separately: the
+ * other end notices one latency later. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -25,9 +25,9 @@ export interface SimulatedNetworkOptions extends LatencyOptions {
   readonly lossShare: number;
 }
 
-/** How long a dial across a cut takes to fail: `handshakeTimeoutMs` in src/base/limits.ts. */
+/** How long a dial across a partition takes to fail: `handshakeTimeoutMs` in src/base/limits.ts. */
 const DIAL_TIMEOUT_MS = 5_000;
-/** By then both ends of a silent link have noticed: twice `heartbeatMs` in src/base/limits.ts. */
+/** The time within which both ends detect a silent link: twice `heartbeatMs` in src/base/limits.ts. */
 const SILENCE_MS = 30_000;
 
 export class SimulatedNetwork {
@@ -54,7 +54,7 @@ export class SimulatedNetwork {
     return this.#queue.nowMs;
   }
 
-  /** Nodes so far, including dead ones. */
+  /** The number of nodes added so far, including dead ones. */
   get size(): number {
     return this.#nodes.length;
   }
@@ -96,7 +96,7 @@ export class SimulatedNetwork {
     this.crash(node);
   }
 
-  /** Cuts the network. Messages across the cut are lost, and both ends of a link across it notice within 30 s. */
+  /** Partitions the network. Messages between sides are lost, and both ends of such a link notice within 30 s. */
   partition(sideOf: (node: NodeIndex) => number): void {
     this.#isCut = true;
     for (const node of this.#nodes) node.side = sideOf(node.index);
@@ -122,7 +122,7 @@ export class SimulatedNetwork {
     this.#queue.runUntil(untilMs);
   }
 
-  /** The active views of the live nodes that pass the test. Node i of the graph is `nodes[i]`. */
+  /** Builds the graph of active views among the live nodes that `counts` accepts. Node i of the graph is `nodes[i]`. */
   graph(counts: (node: NodeIndex) => boolean = () => true): {
     readonly graph: Graph;
     readonly nodes: readonly NodeIndex[];
@@ -186,7 +186,7 @@ export class SimulatedNetwork {
       if (!to.openLinks.has(from.index)) to.openLinks.set(from.index, this.nowMs);
       this.#deliver(to, from, message);
     } else {
-      // At once if the process is dead, after a timeout across a cut.
+      // A dial fails at once if the process is dead, and after a timeout across a partition.
       const failed = { type: 'ConnectFailed', peer: to.contact.peer } as const;
       this.at(this.nowMs + (reaches ? 0 : DIAL_TIMEOUT_MS), () => this.#input(from, failed));
     }
@@ -202,12 +202,12 @@ export class SimulatedNetwork {
     if (to.openLinks.delete(from.index)) this.#input(to, { type: 'LinkLost', peer: from.contact.peer });
   }
 
-  /** Whether the two are on the same side of a cut. */
+  /** Whether two nodes are on the same side of the partition, if there is one. */
   #reaches(a: SimulatedNode, b: SimulatedNode): boolean {
     return !this.#isCut || a.side === b.side;
   }
 
-  /** Arrival time of a message sent now: not before the one sent last. */
+  /** The arrival time of a message sent now. It is never before the previous message's, so links are FIFO. */
   #inOrder(from: SimulatedNode, to: SimulatedNode, sentMs: number): number {
     return Math.max(sentMs, this.nowMs + this.#latencies.ofMessage(from.index, to.index));
   }

@@ -1,6 +1,6 @@
 /**
- * A running 64-bit hash of all events, to tell whether two runs are equal. FNV-1a on two lanes, not collision-proof.
- * Pure.
+ * A running 64-bit hash of a simulation's events, to check that two runs are identical. It is FNV-1a on two lanes, and
+ * not collision-resistant. Sans-I/O.
  */
 
 const OFFSET_HIGH = 0xcbf29ce4;
@@ -8,17 +8,17 @@ const OFFSET_LOW = 0x84222325;
 const PRIME_HIGH = 0x85ebca6b;
 const PRIME_LOW = 0x01000193;
 
-// Taken once: where globals are looked up slowly, as in a test runner's sandbox, the look-up is most of the cost.
+// Bound once, because global look-ups dominate the cost in a test runner's sandbox.
 const { floor, imul } = Math;
 
-/** By name, so that each is hashed once. */
+/** A cache of the hashes of event names. */
 const codes = new Map<string, number>();
 
 export class TraceHash {
   #high = OFFSET_HIGH;
   #low = OFFSET_LOW;
 
-  /** `value`: a whole number from 0 to 2^53 - 1. */
+  /** @param value an integer from 0 to 2^53 - 1 */
   add(value: number): void {
     const low = value >>> 0;
     const high = floor(value / 2 ** 32) ^ this.#low;
@@ -26,7 +26,7 @@ export class TraceHash {
     this.#high = imul(this.#high ^ low ^ high, PRIME_HIGH) ^ (this.#high >>> 15);
   }
 
-  /** Remembers every name, so there should be few. */
+  /** Adds an event name. Names are cached for ever, so there should be few distinct ones. */
   addName(name: string): void {
     let code = codes.get(name);
     if (code === undefined) codes.set(name, (code = codeOf(name)));
@@ -38,7 +38,7 @@ export class TraceHash {
     this.add(other.#low >>> 0);
   }
 
-  /** 16 hex digits. */
+  /** Returns the hash as 16 hex digits. */
   toString(): string {
     return hex(this.#high) + hex(this.#low);
   }

@@ -1,4 +1,6 @@
-/** Tools for compliance cases: they open connections and clean up, wait with a deadline, and record what arrives. */
+/**
+ * The harness of the transport compliance suite: opens and cleans up connections, polls with deadlines, records events.
+ */
 import { AssertionError, ok } from 'node:assert/strict';
 import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
@@ -9,7 +11,7 @@ import type { Connection, Listening, Transport } from '../../transport/transport
 /** A transport for one case. Make a new one each time. */
 export interface TransportUnderTest {
   readonly transport: Transport;
-  /** A free address to listen on, at each call: with port 0, or a new name. */
+  /** Returns a free address to listen on at each call, such as one with port 0 or a new name. */
   listenAddress(): string;
   /**
    * How long a case waits for something that must happen, in ms.
@@ -23,7 +25,7 @@ export interface TransportUnderTest {
 /** One requirement of a transport, as a test. */
 export interface ComplianceCase {
   readonly name: string;
-  /** @throws Error saying what was expected and what happened. */
+  /** Runs the case on a new transport from `make`. @throws Error saying what was expected and what happened */
   run(make: () => Promise<TransportUnderTest>): Promise<void>;
 }
 
@@ -36,7 +38,7 @@ export interface ConnectionPair {
 export interface CaseTools {
   readonly transport: Transport;
   listen(address?: string): Promise<Listening>;
-  /** Where to listen to get the same address again. */
+  /** Returns the listen address that yields this listener's address again. */
   again(listening: Listening): string;
   dial(address: string): Promise<Connection>;
   /** Dials a listener made by `listen` and finds the other end. */
@@ -45,11 +47,11 @@ export interface CaseTools {
   until(condition: () => boolean, what: string): Promise<void>;
   /** Waits for an attempt to fail with `code`, and returns the error. `what` names the attempt. */
   rejects(attempt: Promise<unknown>, code: ErrorCode, what: string): Promise<HearsayError>;
-  /** Waits a little, so that a wrong event has time to happen. */
+  /** Waits some event-loop turns, so that an unwanted event has time to happen. */
   turns(): Promise<void>;
 }
 
-/** Turns of the event loop that are enough for a wrong event to show. A close takes a handful. */
+/** Event-loop turns that are enough for an unwanted event to show. A close takes a handful. */
 const TURNS = 50;
 const DEFAULT_PATIENCE_MS = 60_000;
 /**
@@ -110,7 +112,7 @@ function toolsFor(
     },
     again: (listening) => {
       const address = given.get(listening) ?? '';
-      // The address to dial may be another one, as at a friend's door. Only a port of 0 has to be replaced.
+      // The dial address may differ from the listen address, as with a relay. Only a port of 0 has to be replaced.
       return parseAddress(address).port === 0 ? listening.address : address;
     },
     dial: (address) => transport.dial(address, new AbortController().signal),
@@ -144,7 +146,7 @@ function codeOf(outcome: unknown): string {
   return outcome instanceof HearsayError ? outcome.code : String(outcome);
 }
 
-/** Waits with a deadline. Looks again and again, because a transport does not say when its buffer empties. */
+/** Builds the functions that wait with a deadline. They poll, because a transport does not signal an empty buffer. */
 function withDeadline(patienceMs: number): {
   until: CaseTools['until'];
   settled: <T>(promise: Promise<T>, what: string) => Promise<T>;
@@ -153,7 +155,7 @@ function withDeadline(patienceMs: number): {
     const deadline = performance.now() + patienceMs;
     while (!condition()) {
       ok(performance.now() < deadline, `Expected ${what}; it did not happen.`);
-      // Not every turn, or waiting would keep the processor from whoever has to act.
+      // Sleep instead of spinning, which would starve the process that has to act.
       await new Promise((resolve) => setTimeout(resolve, 1));
     }
   };
@@ -171,7 +173,7 @@ function turn(): Promise<void> {
   return new Promise((resolve) => void setImmediate(resolve));
 }
 
-/** Each end as the sender, and the other as the receiver. */
+/** Lists both directions of a connection as pairs of sender and receiver. */
 export function bothWays(near: Connection, far: Connection): (readonly [from: Connection, to: Connection])[] {
   return [
     [near, far],
@@ -200,9 +202,9 @@ export function record(connection: Connection, onMessage?: (recorder: Recorder) 
 }
 
 /**
- * Sends large messages from `message` until one of them stays in the buffer for some turns, then 16 more. Somebody on
- * the way may read on for a while.
- * @returns how many it sent
+ * Builds up backpressure: sends large messages until one stays buffered for some turns, since an intermediary may keep
+ * reading for a while. Then sends 16 more.
+ * @returns the number of messages sent
  */
 export async function fill(
   connection: Connection,
@@ -232,7 +234,7 @@ export function numberOf(message: Uint8Array): number {
   return new DataView(message.buffer, message.byteOffset).getUint32(0);
 }
 
-/** Checks that a message arrived, and is a Uint8Array as the port demands. */
+/** Checks that a message arrived, and is a Uint8Array as `Connection` requires. */
 export function bytesOf(message: Uint8Array | undefined): Uint8Array {
   ok(message instanceof Uint8Array, 'A message is a Uint8Array.');
   return message;

@@ -1,4 +1,4 @@
-/** `hearsay/testing`: for testing an app without sockets, or a transport of your own. */
+/** `hearsay/testing`: an in-memory network for testing apps, and the compliance suite for your own transport. */
 export { MemoryNetwork } from '../../transport/memory.ts';
 export type { MemoryNetworkOptions, Schedule } from '../../transport/memory.ts';
 export { transportCompliance } from './transport-compliance.ts';

@@ -1,4 +1,4 @@
-/** Cases that every transport has to pass. A case throws if the transport is wrong. */
+/** The compliance suite for the `Transport` interface of src/transport/transport.ts. */
 import { deepStrictEqual, notStrictEqual, ok, strictEqual } from 'node:assert/strict';
 import { isDialable, parseAddress } from '../../transport/address/address.ts';
 import { MAX_MESSAGE_BYTES } from '../../transport/transport.ts';

@@ -1,4 +1,4 @@
-/** Keeps a picture up to date with the messages of one gossiping app. */
+/** Mirrors one gossip app's messages, hops and delivery states into the web page's view model. */
 import { Subscription } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Rumor } from '../../base/agent.ts';
@@ -12,17 +12,19 @@ import { hopKey } from './view-model.ts';
 import type { ViewModel } from './view-model.ts';
 import { textOf } from './message-text.ts';
 
-/** A running app under `withGossip`, whatever its marks are. */
+/** A running app under `withGossip`, with any marks. */
 export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$' | 'explain'> & {
   readonly published$: Observable<Rumor>;
   readonly received$: Observable<Rumor>;
 };
 
-/** Steps of a message come in bursts: it is explained again at most this often, in ms. */
+/** The minimum interval between refreshes of a message's delivery states, since its trace events come in bursts. */
 const THROTTLE_MS = 80;
-/** Our choice: more than a message has friends to go to. */
+/**
+ * The most hops buffered for messages that are not in the view model yet (our choice: more than one message's fan-out).
+ */
 const MAX_EARLY = 1_000;
-/** The latest messages are explained again whenever friends, links or the config change. */
+/** The number of recent messages whose delivery states are refreshed when pals, links or the config change. */
 const RECENT = 20;
 
 export class AppObserver {
@@ -30,13 +32,13 @@ export class AppObserver {
   readonly #app: ShownApp;
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
-  /** Hops of messages that are not in the picture yet. Some never get there. */
+  /** Hops of messages that are not in the view model yet. Some of those messages never arrive. */
   readonly #early = new Map<string, HopView>();
   readonly #changed = new Set<string>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #archive: MessageArchive | undefined;
 
-  /** @param seesAll the picture learns of every hop from somebody else */
+  /** @param seesAll whether another source reports every hop to the view model, as the demo does */
   constructor(our: PeerId, app: ShownApp, model: ViewModel, seesAll: boolean) {
     [this.#our, this.#app, this.#model] = [our, app, model];
     const all = this.#subscription;
@@ -57,7 +59,7 @@ export class AppObserver {
     this.#subscription.unsubscribe();
   }
 
-  /** Shows the messages from before the start, and keeps the next ones for later. */
+  /** Shows the archived messages from earlier runs, and archives new ones from now on. */
   useArchive(archive: MessageArchive): void {
     this.#archive = archive;
     const since = [...this.#model.messages.values()].filter(({ group }) => group === undefined);
@@ -76,7 +78,7 @@ export class AppObserver {
   }
 
   #message({ id, mark, data }: Rumor, mine: boolean): void {
-    // Nodes name messages by half of their ids on the way.
+    // Traces identify a message by the first half of its id, as frames do.
     const start = idStartOf(id);
     const message: MessageView = {
       id: start,
@@ -134,7 +136,7 @@ export function idStartOf(id: string): string {
   return id.slice(0, ID_START_DIGITS);
 }
 
-/** Events of an agent that its user should know. The others heal by themselves, or are for who wrote the app. */
+/** Texts for the agent events that a user should see. The other events heal by themselves, or concern the developer. */
 const TROUBLE: Readonly<Record<string, string>> = {
   failed: 'The app failed at a message',
   'store-failed': 'Saving failed. Is the disk full?',

@@ -1,4 +1,4 @@
-/** Checks what a page asks for. */
+/** The zod schema that validates the web page's commands. */
 import * as z from 'zod';
 import { attachmentOf } from '../../groups/files/attachment.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
@@ -6,12 +6,12 @@ import { peerId } from '../../base/ids.ts';
 import { roleChange } from '../../node/control/role-schema.ts';
 import type { PageCommand } from './page-protocol.ts';
 
-/** Characters: a long paragraph. */
+/** The longest message text, in characters: a long paragraph. */
 export const MAX_TEXT = 2_000;
 const MAX_NAME = 40;
-/** An invite with eight of the longest addresses. */
+/** The longest invite link, in characters: enough for eight of the longest addresses. */
 const MAX_LINK = 8_000;
-/** With one message (our choice: an afternoon's photos). */
+/** The most attachments of one message (our choice: an afternoon's photos). */
 export const MAX_FILES = 20;
 
 const text = z.string().min(1).max(MAX_TEXT);

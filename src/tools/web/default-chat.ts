@@ -1,7 +1,7 @@
-/** What people on the page talk in. */
+/** The web page's default gossip app, and the names of the groups that the page creates. */
 import type { GossipConfig } from '../../wrapper/config.ts';
 
-/** Lines of text, from friend to friend: `hearsay up --web`, and the page for friends. */
+/** The app and config for text gossip among friends, used by `hearsay up --web` and the friend page. */
 export const DEFAULT_CHAT: { readonly app: string; readonly config: Partial<GossipConfig> } = {
   app: 'gossip',
   config: { hops: 3, hear: 'mutuals', tell: 'mutuals' },
@@ -9,12 +9,12 @@ export const DEFAULT_CHAT: { readonly app: string; readonly config: Partial<Goss
 
 const AUTO_GROUP_NAME = /^talk-(\d{13})$/;
 
-/** For a group that the page makes for one invite. No friend has another one of that name. */
+/** Names a group that the page creates for one invite. The timestamp keeps it distinct from a friend's groups. */
 export function autoGroupName(nowMs: number): string {
   return `talk-${nowMs}`;
 }
 
-/** When the page made that group. `undefined` for others, which have names for people. */
+/** Reads the creation time from a name made by {@link autoGroupName}; `undefined` for any other group. */
 export function autoGroupCreatedMs(group: string): number | undefined {
   const [, since] = AUTO_GROUP_NAME.exec(group) ?? [];
   return since === undefined ? undefined : Number(since);

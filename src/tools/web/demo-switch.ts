@@ -1,4 +1,4 @@
-/** The node that pages look at: the real one or, as long as its user has no friend, one among pretend friends. */
+/** Switches all open pages between the real node and the demo, in which a node has pretend friends. */
 import type { Subscription } from 'rxjs';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
@@ -8,7 +8,7 @@ import type { PageCommand, PageListener, PageSource } from './page-protocol.ts';
 import type { NodeSource } from './node-source.ts';
 import type { Demo } from './demo/demo-network.ts';
 
-/** What concerns real friends, also during the practice. */
+/** Commands that go to the real node even during the demo. */
 const REAL_NODE_COMMANDS: ReadonlySet<PageCommand['do']> = new Set<PageCommand['do']>([
   'invite',
   'accept',
@@ -25,20 +25,20 @@ export class DemoSwitch implements PageSource {
   readonly #node: HearsayNode;
   readonly #real: NodeSource;
   readonly #app: string;
-  /** By reader: what ends its current reading. */
+  /** For each listener, the function that ends its subscription to the current source. */
   readonly #listeners = new Map<PageListener, () => void>();
   readonly #subscription: Subscription;
   #demo: Promise<Demo> | undefined;
-  /** `undefined` while the first pretend friends come. Pages wait for them, and so do their commands. */
+  /** The source that pages see; `undefined` while the initial demo starts. Pages and their commands wait for it. */
   #current: PageSource | undefined;
   readonly #ready: Promise<void>;
 
-  /** @param practises begins with pretend friends */
+  /** @param practises whether to begin with the demo */
   constructor(node: HearsayNode, own: NodeSource, app: string, practises: boolean) {
     [this.#node, this.#real, this.#app] = [node, own, app];
     if (!practises) this.#current = own;
     this.#ready = practises ? this.practise(true).catch((error: Error) => this.#fail(error)) : Promise.resolve();
-    // The first real friend is what the practice was for.
+    // The demo ends when the first real friend adds the user.
     this.#subscription = node.events$.subscribe({
       next: ({ type }) => void (type === 'pal-added' && this.practise(false)),
       complete: () => void this.close(),
@@ -60,7 +60,7 @@ export class DemoSwitch implements PageSource {
     return (this.#current ?? this.#real).perform(command);
   }
 
-  // Pretend friends have no groups.
+  // The demo has no groups, so attachments always belong to the real node.
   attach(group: string, source: FileSource, about: Pick<Attachment, 'name' | 'type'>): Promise<Attachment> {
     return this.#real.attach(group, source, about);
   }
@@ -74,10 +74,10 @@ export class DemoSwitch implements PageSource {
       const demo = (this.#demo ??= begin(this.#app, this.#node.name));
       try {
         const { source } = await demo;
-        // It may have ended meanwhile.
+        // The demo may have been stopped while it was starting.
         if (this.#demo === demo) this.#show(source);
       } catch (error) {
-        // The next try begins anew.
+        // Forget the failed demo, so that the next attempt starts a new one.
         if (this.#demo === demo) this.#demo = undefined;
         throw error;
       }
@@ -86,7 +86,7 @@ export class DemoSwitch implements PageSource {
     const ended = this.#demo;
     this.#demo = undefined;
     this.#show(this.#real);
-    // One that failed to begin has closed already.
+    // A demo that failed to start has closed itself.
     await (await ended?.catch(() => undefined))?.close();
   }
 

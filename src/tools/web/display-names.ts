@@ -1,6 +1,6 @@
 /**
- * What friends call themselves. hearsay knows people by their keys, so this agent tells friends a name, and asks for
- * theirs. What our user calls somebody counts more: that is a label of the friend, and stays among our user's devices.
+ * An agent that exchanges display names with pals, since hearsay identifies people only by their keys. A nickname that
+ * the user gives takes precedence. It is stored as a pal label, and shared only among the user's devices.
  */
 import { Buffer } from '#platform';
 import type { Subscription } from 'rxjs';
@@ -12,9 +12,9 @@ import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { App } from '../../node/app.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 
-/** Bytes: with what stands before it, a label of a pal may have 64. */
+/** The longest name. With the prefix `LABEL`, it must fit the 64 bytes of a pal label. */
 const MAX_BYTES = 56;
-/** Names of peers: more than a node has pals by default. */
+/** The most names that are retained: more than a node has pals by default. */
 const MAX_NAMES = 2_000;
 const PATH = '/name';
 const AGENT = 'names';
@@ -31,7 +31,7 @@ export class DisplayNames {
     this.#node = node;
   }
 
-  /** @param changed called when somebody has another name */
+  /** @param changed called when a peer announces its name */
   async start(changed: () => void): Promise<void> {
     const node = this.#node;
     const { pals } = node;
@@ -59,22 +59,26 @@ export class DisplayNames {
     this.#friends = pals.changes$.subscribe({
       next: ({ type, peer }) =>
         void ((type === 'meet' || type === 'near') && app.poke('ask', peer).catch(() => undefined)),
-      error: () => undefined, // The node closes.
+      error: () => undefined, // The node is closing.
     });
   }
 
-  /** Tells friends what the node's user is called now. */
+  /** Announces the user's new name to subscribed pals. */
   async renamed(): Promise<void> {
     await this.#app?.poke(RENAMED, null);
   }
 
-  /** @param lists with our user's labels for them @param instead what to call somebody who has told us no name */
+  /**
+   * Returns a peer's nickname, or else the name that it announced.
+   * @param lists the user's labels for the peer
+   * @param instead the fallback if the peer has neither
+   */
   of(peer: PeerId, lists: readonly string[] = [], instead: string = peer.slice(0, 6)): string {
     const label = lists.find((list) => list.startsWith(LABEL));
     return label?.slice(LABEL.length) ?? (this.#announced.get(peer) || instead);
   }
 
-  /** Calls a friend something. Nobody else has labels: one would make them a friend. */
+  /** Sets a friend's nickname. Other peers are refused, because adding a label would make them pals. */
   async setNickname(peer: PeerId, name: string): Promise<void> {
     const { pals } = this.#node;
     const friend = pals.people().find(({ devices }) => devices.includes(peer));
@@ -92,12 +96,12 @@ export class DisplayNames {
   }
 }
 
-/** Characters that could move the text around a name, and gaps of any length. */
+/** Control characters, lone surrogates, bidirectional overrides, and runs of spaces. */
 const UNSAFE_CHARACTERS = /[\p{Cc}\p{Cs}\p{Z}\u202a-\u202e\u2066-\u2069]+/gu;
-/** Joiners and the like: they shape a name, but alone they show nothing. */
+/** Matches a name of only format characters, such as joiners, and spaces, which renders as nothing. */
 const INVISIBLE = /^[\p{Cf}\s]*$/u;
 
-/** Nobody's name may look like two lines, or push others off the page. Empty if it would show nothing. */
+/** Sanitises a name to one line of bounded length. Returns '' if it would render as nothing. */
 export function oneLine(name: string): string {
   let letters = [...name.slice(0, MAX_BYTES).replace(UNSAFE_CHARACTERS, ' ').trim()];
   while (Buffer.byteLength(letters.join('')) > MAX_BYTES) letters = letters.slice(0, -1);

@@ -1,4 +1,4 @@
-/** Keeps a picture up to date with the groups of a node. */
+/** Opens a node's groups, and mirrors them into the web page's view model. */
 import { Subscription } from 'rxjs';
 import type { Group } from '../../groups/group.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
@@ -7,9 +7,9 @@ import type { GroupView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-chat.ts';
 
-/** Nobody can use an invite for so long, in ms. A talk that nobody came to by then goes. */
+/** A group that the page created is left if it is still empty after this time, when its invite has expired. */
 const UNUSED_MS: number = 8 * 24 * 60 * 60 * 1_000;
-/** After this time, in ms, a group that did not open may do so: its user has made room on the disk, say. */
+/** The delay before retrying a group that failed to open, since the user may free disk space meanwhile. */
 const RETRY_MS = 60_000;
 
 export class GroupListObserver {
@@ -17,7 +17,7 @@ export class GroupListObserver {
   readonly #model: ViewModel;
   readonly #subscriptions = new Map<string, Subscription>();
   readonly #views = new Map<string, GroupView>();
-  /** When a group that did not open is tried again. */
+  /** The time of the next attempt for each group that failed to open. */
   readonly #retries = new Map<string, number>();
   #refreshed: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -26,9 +26,9 @@ export class GroupListObserver {
     [this.#node, this.#model] = [node, model];
   }
 
-  /** Opens groups that are new. Call it every few seconds. One that the app closes stays closed. */
+  /** Opens new groups. Call it every few seconds. A group that the app has closed stays closed. */
   refresh(): Promise<void> {
-    // One after the other: whoever waits for this one wants all groups, also those that the last one is opening.
+    // Refreshes run in sequence, so that the result also covers the groups that the previous one is still opening.
     return (this.#refreshed = this.#refreshed.catch(() => undefined).then(() => this.#refresh()));
   }
 
@@ -42,7 +42,7 @@ export class GroupListObserver {
         await this.#open(name);
       } catch (error) {
         this.#subscriptions.delete(name);
-        // The user has left it meanwhile.
+        // The user has left the group meanwhile.
         if (!this.#node.groups.includes(name)) continue;
         this.#retries.set(name, Date.now() + RETRY_MS);
         this.#model.logActivity((error as Error).message, undefined, true);
@@ -75,7 +75,7 @@ export class GroupListObserver {
           this.#views.set(name, view);
           this.#model.groups([...this.#views.values()]);
         },
-        // The app closed it, or we left it.
+        // The app closed the group, or the user left it.
         complete: () => subscription.unsubscribe(),
       }),
     );

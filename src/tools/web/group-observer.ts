@@ -1,4 +1,4 @@
-/** Keeps a picture up to date with one group: its people, its latest messages, and their files. */
+/** Mirrors one group into the web page's view model: its members, its latest messages and their attachments. */
 import { auditTime, combineLatest, filter, map, repeat, Subscription, takeWhile } from 'rxjs';
 import type { Observer } from 'rxjs';
 import { attachmentsIn } from '../../groups/files/attachment.ts';
@@ -12,11 +12,11 @@ import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-chat.ts';
 import { isEditable, textOf } from './message-text.ts';
 
-/** The latest messages of a group that a page gets. */
+/** The number of a group's latest messages that a page gets. */
 const MAX_STORED = 100;
-/** The files of one message that a page gets (our choice: five times what it sends at once). */
+/** The most attachments of one message that a page gets (our choice: five times as many as a page may send). */
 const MAX_FILES = 100;
-/** How often a page hears of a file that is coming, in ms. */
+/** The minimum interval between progress updates for one download. */
 const PROGRESS_MS = 250;
 
 type Content = Pick<MessageView, 'text' | 'files' | 'moreFiles' | 'isFixed'>;
@@ -25,19 +25,22 @@ export class GroupObserver {
   readonly #group: Group;
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
-  /** What the picture has, the oldest first. */
+  /** The group's messages in the view model, oldest first. */
   #shown: readonly Said[] = [];
   readonly #orders = new Map<string, number>();
-  /** Each change of a member's status shows all messages again. That must not read 100 MiB of payloads each time. */
+  /**
+   * A cache of rendered contents. Every change of presence re-emits all messages, and must not reread 100 MiB of
+   * payloads.
+   */
   readonly #contents = new WeakMap<Said, Content>();
-  /** The subscriptions to the progress of the files that the picture's messages have. */
+  /** The progress subscriptions for the attachments of shown messages, by file id. */
   readonly #files = new Map<string, Subscription>();
 
   constructor(group: Group, model: ViewModel) {
     [this.#group, this.#model] = [group, model];
   }
 
-  /** @param view gets everything about the group but its messages */
+  /** @param view receives the group's state, except for its messages */
   follow(view: Pick<Observer<GroupView>, 'next' | 'complete'>): Subscription {
     const { people$, keepers$, history$, messages$, events$ } = this.#group;
     const views$ = combineLatest([people$, keepers$]).pipe(map(([people]) => this.#view(people)));
@@ -53,7 +56,7 @@ export class GroupObserver {
   #warn(event: GroupEvent): void {
     const { name, people } = this.#group;
     const text = eventText(event, people);
-    // Without a person, it stands wherever the user is.
+    // The page shows a warning without a peer in every conversation, and one with a peer only in the activity log.
     if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
     else
       this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);
@@ -83,7 +86,7 @@ export class GroupObserver {
     this.#shown = latest;
     this.#assignOrder(latest);
     for (const message of latest) if (!before.has(message)) this.#upsert(message);
-    // Others only made room for newer ones.
+    // A message that vanished after the first remaining one was taken back. Earlier ones only left the window.
     const [first] = latest;
     for (const { id } of lost)
       if (first === undefined || this.#orders.get(id)! > this.#orders.get(first.id)!) this.#model.takenBack(id);
@@ -91,7 +94,10 @@ export class GroupObserver {
     if (lost.length > 0) this.#forgetFiles();
   }
 
-  /** Numbers messages as their group has them, though some come late: clocks differ, so a time says less. */
+  /**
+   * Gives each message a sort key that follows the group's order, also for late arrivals. Timestamps would not, since
+   * clocks differ.
+   */
   #assignOrder(messages: readonly Said[]): void {
     for (const [index, { id }] of messages.entries()) {
       if (this.#orders.has(id)) continue;
@@ -108,7 +114,7 @@ export class GroupObserver {
     return content;
   }
 
-  /** Stops following files whose messages have gone. */
+  /** Stops watching the attachments of messages that are no longer shown. */
   #forgetFiles(): void {
     const shown = new Set(
       this.#shown.flatMap((groupMessage) => this.#contentOf(groupMessage).files ?? []).map(({ file }) => file),
@@ -140,7 +146,7 @@ export class GroupObserver {
     for (const file of content.files ?? []) this.#watchProgress(file);
   }
 
-  /** How much of it is here, also if it takes another try. */
+  /** Reports an attachment's download progress, across retries, until it is complete. */
   #watchProgress(attachment: Attachment): void {
     const { file, size } = attachment;
     if (this.#files.has(file)) return;
@@ -165,7 +171,7 @@ function contentOf(data: unknown): Content {
   };
 }
 
-/** @param reached the people who said that they have it */
+/** @param reached the members who sent a receipt */
 function deliveriesOf(author: string, people: readonly Member[], reached: readonly string[]): readonly DeliveryView[] {
   return people
     .filter(({ me }) => !me)

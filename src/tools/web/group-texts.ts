@@ -1,9 +1,9 @@
-/** What the page and the chat say about removals and backups, in everyday words. */
+/** The texts of the web page and the chat about group events, removals and backups, in everyday words. */
 import type { LeftOutFile } from '../../groups/attachments/backed-up-files.ts';
 import type { GroupEvent, Person } from '../../groups/group.ts';
 import type { StillThere } from '../../groups/devices/me.ts';
 
-/** A sentence for an event that the user should see at once. `undefined` for those that belong in a log. */
+/** Returns a sentence for an event that the user should see at once; `undefined` for events that belong in a log. */
 export function eventText({ name, person }: GroupEvent, people: readonly Person[]): string | undefined {
   const found = people.find(({ devices }) => person !== undefined && devices.includes(person));
   const who = found?.name ?? 'somebody';
@@ -29,7 +29,7 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
   }
 }
 
-/** The warning before a removal. @param unheard the names of the members who are away */
+/** The warning before a removal. @param unheard the names of the members who are offline */
 export function unheardText(name: string, unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If you remove ${name} now, what only they have seen of ${name} is lost: messages, and friends whom ${name} let in.`;
 }
@@ -41,16 +41,16 @@ const REMEDIES: Readonly<Record<StillThere['reason'], string>> = {
   failed: 'Saving failed. hearsay tries again when it next starts.',
 };
 
-/** @param what the device or the backup that is still in a group */
+/** Explains why a device or backup still has access to a group. @param what names the device or backup */
 export function stillThereText(what: string, { group, friends, reason }: StillThere): string {
   const from = friends.length === 0 ? '' : `, from ${friends.join(' and ')}`;
   return `${what} still gets the messages of ${group}${from}. ${REMEDIES[reason]}`;
 }
 
-/** Names of files in one sentence (our choice). */
+/** The most file names in one sentence (our choice). */
 const MAX_NAMES = 10;
 
-/** What a backup lacks. Empty if it has all of the user's files. */
+/** Lists the user's files that a backup is missing; '' if there are none. */
 export function leftOutText(files: readonly LeftOutFile[]): string {
   const sentence = (reason: LeftOutFile['reason'], why: string): string => {
     const names = files.filter((one) => one.reason === reason).map(({ name = 'a file without a name' }) => name);
@@ -61,7 +61,7 @@ export function leftOutText(files: readonly LeftOutFile[]): string {
   return (sentence('no-room', 'for lack of room') + sentence('not-here', 'since this device has no copy')).trim();
 }
 
-/** The warning that goes with a link to a group for several people. */
+/** The warning that an invite for several people makes them all the user's friends. */
 export function allFriendsText(people: number): string {
   return `All ${people} also become your friends: they get what your apps share with friends, even after they are out of the group.`;
 }

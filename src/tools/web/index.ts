@@ -1,4 +1,7 @@
-/** `hearsay/web`: a page that shows a node, beside the app that you are building. For Node only. */
+/**
+ * `hearsay/web`: a local web page that shows a node, beside the app that you are building. For Node only. The page
+ * talks to the node through the protocol in page-protocol.ts.
+ */
 export { friendPage } from './server/friend-page.ts';
 export { showPage } from './server/show-page.ts';
 export type { PageOptions, ShownPage } from './server/show-page.ts';

@@ -1,4 +1,4 @@
-/** Keeps the latest messages of an app on the disk, so that its page still shows them after a restart. */
+/** Persists a gossip app's latest messages in a ring buffer, so that the web page still shows them after a restart. */
 import { save } from '../../base/agent.ts';
 import type { Agent } from '../../base/agent.ts';
 import type { App } from '../../node/app.ts';
@@ -6,10 +6,10 @@ import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { MessageView } from './page-protocol.ts';
 
 const NAME = 'diary';
-/** Leaves room for new ones among those that a page shows. */
+/** The ring's size. It is below the page's limit of 200, which leaves room for new messages. */
 const MAX_MESSAGES = 150;
 
-/** What does not change after a message has come. */
+/** The fields of a message that the archive stores. Delivery states are recomputed. */
 export type ArchivedMessage = Omit<MessageView, 'fates' | 'group'>;
 
 interface Numbered {
@@ -26,7 +26,7 @@ const agent: Agent = {
 export class MessageArchive {
   readonly #agent: App;
   readonly #app: string;
-  /** From before the start, the oldest first. */
+  /** The messages archived before this run, oldest first. */
   readonly entries: readonly ArchivedMessage[];
   #next: number;
 
@@ -36,7 +36,7 @@ export class MessageArchive {
     this.entries = all.filter((one) => one.app === app).map(({ entry }) => entry);
   }
 
-  /** @param app whose messages it keeps */
+  /** @param app the name of the app whose messages are archived */
   static async open(node: HearsayNode, app: string): Promise<MessageArchive> {
     return new MessageArchive(await node.run(NAME, agent), app);
   }
@@ -45,7 +45,7 @@ export class MessageArchive {
     const entry: ArchivedMessage = { id, at, text, mine, hops, ...(from !== undefined && { from }) };
     const numbered: Numbered = { number: this.#next, app: this.#app, entry };
     this.#next += 1;
-    // If the disk is full, the page goes on without.
+    // A failed write, as on a full disk, only loses the archived copy.
     this.#agent.poke('keep', numbered).catch(() => undefined);
   }
 

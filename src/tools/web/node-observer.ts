@@ -1,4 +1,4 @@
-/** Tells a picture in plain words what happens to a node's links and friends. */
+/** Writes a node's link and pal events to the web page's activity log, in everyday words. */
 import type { Subscription } from 'rxjs';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { NodeEvent } from '../../network/peers/events.ts';
@@ -18,7 +18,7 @@ const TROUBLE: ReadonlySet<NodeEvent['type']> = new Set<NodeEvent['type']>([
   'damaged',
 ]);
 
-/** After the name of the peer, if there is one. */
+/** Returns an event's text, which the page prints after the peer's name if the event has a peer. */
 function nodeEventText(event: NodeEvent): string | undefined {
   switch (event.type) {
     case 'link-up':
@@ -32,7 +32,7 @@ function nodeEventText(event: NodeEvent): string | undefined {
     case 'pal-reset':
       return 'came back without any data';
     case 'dial-failed':
-      // Of friends, the page says that they are away.
+      // A failed dial to a known peer needs no entry: the page shows that peer as away.
       return event.peer === undefined ? `Nobody answers at ${event.address}` : undefined;
     case 'refused':
       return `Refused a connection from ${event.host}: ${event.reason}`;

@@ -1,4 +1,4 @@
-/** Shows a running node to pages, and does what they ask. The same in Node and in a tab. */
+/** The web page's backend: publishes a node's state, and performs the page's commands. It runs in Node and in a tab. */
 import { filter, firstValueFrom, merge, Subject } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import { Buffer } from '#platform';
@@ -37,19 +37,19 @@ import type { FixedFields } from './view-model.ts';
 import { autoGroupName } from './default-chat.ts';
 import { isEditable } from './message-text.ts';
 
-/** How often figures and groups are read again, in ms. */
+/** The interval at which metrics and the list of groups are polled. */
 const REFRESH_MS = 2_000;
-/** Changes of friends and links come in bursts. */
+/** The delay of a refresh, since changes of pals and links come in bursts. */
 const DEBOUNCE_MS = 50;
 
 export interface NodeSourceOptions {
   readonly node: HearsayNode;
   readonly app: ShownApp;
-  /** What our user is called, if not as the node says. */
+  /** The user's display name. @defaultValue the node's name */
   readonly name?: string;
   readonly names: Pick<DisplayNames, 'of' | 'setNickname' | 'renamed'>;
   readonly frame?: Pick<FixedFields, 'beyond' | 'canPractise'>;
-  /** Where a browser finds a page that makes it a friend, if this node serves one. */
+  /** Returns the URL of the friend page, if this node serves one. */
   friendPage(): Promise<string | undefined>;
 }
 
@@ -62,9 +62,9 @@ export class NodeSource implements PageSource {
   readonly #interval: ReturnType<typeof setInterval>;
   #persons: ReadonlyMap<string, string> = new Map();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Devices that want to be the user's. Pages ask about the first one. */
+  /** Devices that await the user's confirmation to be linked. Pages ask about the first one. */
   readonly #newcomers = new Set<Newcomer>();
-  /** The friend whom the user removed last. */
+  /** The friend whom the user removed last, retained for undo. */
   #parted: Friend | undefined;
   readonly #answers = new Subject<Extract<PageCommand, { readonly do: 'confirm' }>>();
 
@@ -78,7 +78,7 @@ export class NodeSource implements PageSource {
     this.#app = new AppObserver(node.id, app, this.model, frame?.beyond !== undefined);
     this.#groups = new GroupListObserver(node, this.model);
     this.#subscription = observeNode(node, this.model);
-    // Ends with the node, which answers no questions from then on.
+    // Close together with the node, since a closed node answers no queries.
     this.#subscription.add(
       merge(node.events$, node.pals.changes$, node.me.devices$, app.config$).subscribe({
         next: () => this.refreshSoon(),
@@ -86,14 +86,14 @@ export class NodeSource implements PageSource {
       }),
     );
     this.#interval = setInterval(() => void this.#refresh(), REFRESH_MS);
-    // The subscription ends with the node's events, and its children never see them complete.
+    // The parent subscription ends with the node's events, before its children see their own completion.
     this.#subscription.add(() => this.close());
     void this.#refresh();
   }
 
   /**
-   * Ends once the picture has the groups that there are now. A page that opens sooner shows another conversation, and
-   * what its user types at once goes there.
+   * Resolves once the view model has all current groups. A page that opened sooner would show the wrong conversation,
+   * and send the user's first message there.
    */
   ready(): Promise<void> {
     return this.#refresh();
@@ -117,7 +117,7 @@ export class NodeSource implements PageSource {
     this.#groups.close();
   }
 
-  /** Something changed. */
+  /** Schedules a debounced refresh of the view model. */
   refreshSoon(): void {
     clearTimeout(this.#timer);
     if (this.#subscription.closed) return;
@@ -219,7 +219,7 @@ export class NodeSource implements PageSource {
     }
   }
 
-  /** Whoever takes back a removal wants all devices and labels of the friend back. */
+  /** Adds a pal. If this undoes the last removal, it restores all of that friend's devices and labels. */
   async #meet(peer: PeerId): Promise<void> {
     const { devices, lists } = this.#parted?.id === peer ? this.#parted : { devices: [peer], lists: [] };
     await Promise.all(devices.map((device) => this.#given.node.pals.meet(device, lists)));
@@ -241,7 +241,7 @@ export class NodeSource implements PageSource {
     return (await this.#group(group)).file(attachment);
   }
 
-  /** Of those that there are. A page may not know yet that the user left one. */
+  /** Opens an existing group, and never creates one: a page may not know yet that the user left it. */
   #group(name: string): Promise<Group> {
     return this.#given.node.group(name, { create: false });
   }
@@ -251,7 +251,7 @@ export class NodeSource implements PageSource {
     await (await this.#group(group)).send(files.length === 0 ? text : { text, files });
   }
 
-  /** Its files stay. */
+  /** Replaces a message's text, and retains its attachments. */
   async #edit({ group: name, id, text }: Extract<PageCommand, { readonly do: 'edit' }>): Promise<void> {
     const group = await this.#group(name);
     const { data } = group.history.find((one) => one.id === id) ?? {};
@@ -263,11 +263,11 @@ export class NodeSource implements PageSource {
     await group.edit(id, typeof data === 'object' && data !== null ? { ...data, text } : text);
   }
 
-  /** Asks on all pages, about one newcomer after the other. */
+  /** Asks all open pages to confirm a new device. Several devices are asked about one at a time. */
   async #confirm(newcomer: Newcomer): Promise<boolean> {
     this.#newcomers.add(newcomer);
     this.refreshSoon();
-    // Somebody else may have another link of the user, and wait at the same time.
+    // Match by code, because another device may be waiting at the same time with another link.
     const answer$ = this.#answers.pipe(filter(({ code }) => code === newcomer.code));
     const answer = await firstValueFrom(answer$, { defaultValue: undefined });
     this.#newcomers.delete(newcomer);
@@ -302,7 +302,7 @@ export class NodeSource implements PageSource {
     return { link, isLocal, ...(page !== undefined && { page: `${page}#${link}` }) };
   }
 
-  /** A link of a friend, or of a group. Both begin a friendship, unless the link is for guests. */
+  /** Accepts an invite from a friend or to a group. Both make the inviter a pal, unless the invite is for guests. */
   async #accept(link: string): Promise<void> {
     const { node } = this.#given;
     const { inviter, group } = parseInvite(link, Date.now());
@@ -312,14 +312,14 @@ export class NodeSource implements PageSource {
         return node.accept(link, { as: freeName(String(error.value), node.groups) });
       });
     } catch (error) {
-      // That was no group's link. We are friends now, and wanted no more.
+      // The invite named no group, and the two are pals now, so it has done its job.
       const isFriends = (error as HearsayError).value === 'bad-invite' && node.pals.mutuals().includes(inviter);
       if (!isFriends || group !== undefined) throw error;
     }
   }
 }
 
-/** A name for another group that is called the same. */
+/** Appends a number to a group's name to make it unique on this node. */
 function freeName(name: string, taken: readonly string[]): string {
   for (let number = 2; ; number += 1) if (!taken.includes(`${name}-${number}`)) return `${name}-${number}`;
 }

@@ -1,6 +1,6 @@
 /**
- * What a node tells its page: one JSON object a line. The first line is `all`. Each later one replaces or adds one
- * thing, so a page that missed some connects again.
+ * The protocol between a node and its web page. The node sends newline-delimited JSON: first a snapshot (`all`), then
+ * updates that each replace or add one item. A page that missed an update reconnects. The page sends commands.
  */
 import type { PeerExplanation } from '../../base/delivery-explanation.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
@@ -12,20 +12,20 @@ import type { RoleChange, ShownRoles } from '../../node/control/role-changes.ts'
 import type { GossipConfig } from '../../wrapper/config.ts';
 
 /**
- * `friend`: both added each other. `asked`: we added them, and they have yet to add us. `asks`: they added us. `near`:
- * neither, but we talk.
+ * A peer's relation to the user. `friend`: mutual pals. `asked`: only the user added the peer. `asks`: only the peer
+ * added the user. `near`: neither, but they exchange messages.
  */
 export type PageRelation = 'friend' | 'asked' | 'asks' | 'near';
 
-/** Somebody in the picture, with the figures of the app that the page shows. */
+/** A person on the page, with the metrics of the app that the page shows. */
 export interface PersonView {
   readonly id: string;
-  /** The ids of all devices. In a group, any of them stands for the person. */
+  /** The ids of the person's devices. In a group, any of them may identify the person. */
   readonly devices: readonly string[];
   readonly name: string;
   readonly relation: PageRelation;
   readonly link?: {
-    /** The friend who carries the link; "" if a friend does, and we do not know which. */
+    /** The relay of a relayed link; "" if the relay is unknown. */
     readonly via?: string;
     readonly address?: string;
     readonly sentBytes: number;
@@ -34,14 +34,14 @@ export interface PersonView {
   };
   readonly told: number;
   readonly heard: number;
-  /** Copies that nobody had to send, because the other side had the message. */
+  /** Copies that were not sent because the receiver already had the message. */
   readonly spared: number;
   readonly waiting: number;
 }
 
 /**
- * What became of a message at one peer. In a large group, all we know of a member who is `here` is that nothing keeps
- * the message from them.
+ * A message's delivery state at one peer. A large group has no receipts, so `here` only means that the member is
+ * online.
  */
 export interface DeliveryView {
   readonly peer: string;
@@ -54,29 +54,29 @@ export interface MessageView {
   readonly at: number;
   readonly text: string;
   readonly mine: boolean;
-  /** The peer that brought it first or, in a group, its author. */
+  /** The peer that first delivered the message or, in a group, its author. */
   readonly from?: string;
-  /** The group that it belongs to. Otherwise it travels from friend to friend. */
+  /** The message's group. Without one, the message is gossip among friends. */
   readonly group?: string;
-  /** In a group: where it stands among the others. */
+  /** The message's sort key within its group. */
   readonly order?: number;
-  /** How many hops it may still go from here. */
+  /** The hops that the message has left at this node. */
   readonly hops: number;
   readonly fates: readonly DeliveryView[];
   readonly files?: readonly Attachment[];
-  /** How many more files it has than `files` lists. */
+  /** The number of attachments beyond those in `files`. */
   readonly moreFiles?: number;
   readonly edited?: true;
-  /** `text` is cut, or stands for data of an app, so the page cannot change the message. */
+  /** Set if the page cannot edit the message, because `text` is truncated or renders an app's data. */
   readonly isFixed?: true;
 }
 
-/** A message went along a link. A node only knows its own links; pretend friends tell of all. */
+/** One transmission of a message over a link. A node sees only its own links; the demo reports all. */
 export interface HopView {
   readonly message: string;
   readonly from: string;
   readonly to: string;
-  /** Left at `to`. */
+  /** The hops that the message has left at `to`. */
   readonly hops: number;
   readonly isCopy: boolean;
 }
@@ -86,7 +86,7 @@ export interface ActivityEntry {
   readonly peer?: string;
   readonly text: string;
   readonly isTrouble: boolean;
-  /** How often it has happened. It replaces the one before. */
+  /** The number of occurrences. An entry replaces the previous one with the same peer and text. */
   readonly count: number;
 }
 
@@ -98,15 +98,15 @@ export interface GroupView {
     readonly me: boolean;
     readonly online: boolean;
     readonly muted?: true;
-    /** Only in a group with {@link GroupView.roles}. */
+    /** Present only in a group with {@link GroupView.roles}. */
     readonly role?: Role;
   }[];
   readonly roles?: ShownRoles;
-  /** Whether the others get our messages while we are offline, in a sentence. */
+  /** A sentence on whether members get the user's messages while this node is offline. */
   readonly offline?: string;
 }
 
-/** Friends of friends, and who knows whom. Only pretend friends tell that. */
+/** The friend graph beyond the user's own friends, which only the demo knows. */
 export interface DemoGraph {
   readonly people: readonly { readonly id: string; readonly name: string }[];
   readonly ties: readonly (readonly [string, string])[];
@@ -115,16 +115,16 @@ export interface DemoGraph {
 export interface ProfileView {
   readonly id: string;
   readonly name: string;
-  /** When somebody last saved a backup, in ms since 1970. */
+  /** The time of the last backup, in ms since 1970. */
   readonly backedUpMs?: number;
   readonly devices: readonly Device[];
-  /** The backups that still work, if there are any. */
+  /** The backups that are not revoked, if there are any. */
   readonly backups?: User['backups'];
-  /** It used the link for another device, and waits for the user's word. */
+  /** A device that has used the user's device link, and awaits confirmation. */
   readonly newcomer?: Newcomer;
 }
 
-/** How much of a file is here. */
+/** The download progress of an attachment. */
 export interface FileView extends FileProgress {
   readonly file: string;
 }
@@ -141,9 +141,9 @@ export interface PageSnapshot {
   readonly hops: readonly HopView[];
   readonly happenings: readonly ActivityEntry[];
   readonly files: readonly FileView[];
-  /** There are pretend friends, and nothing leaves this machine. */
+  /** Present during the demo, in which nothing leaves this machine. */
   readonly beyond?: DemoGraph;
-  /** The page can offer pretend friends. */
+  /** Whether the page can offer the demo. */
   readonly canPractise: boolean;
 }
 
@@ -152,7 +152,7 @@ export type PageUpdate =
   | { readonly is: 'people'; readonly people: readonly PersonView[] }
   | { readonly is: 'groups'; readonly groups: readonly GroupView[] }
   | { readonly is: 'message'; readonly message: MessageView }
-  /** Its author took it back. */
+  /** Removes a message, such as one that its author took back. */
   | { readonly is: 'gone'; readonly message: string }
   | { readonly is: 'file'; readonly file: FileView }
   | { readonly is: 'hop'; readonly hop: HopView }
@@ -162,19 +162,19 @@ export type PageUpdate =
 
 export type PageListener = (line: PageUpdate) => void;
 
-/** What the user wants. The answer is `{ ok: true, value }` or `{ ok: false, code, message }`. */
+/** A request from the page. The answer is `{ ok: true, value }` or `{ ok: false, code, message }`. */
 export type PageCommand =
-  /** `group`: to its members, instead of friends. */
+  /** Sends a message to the members of `group` or, without one, as gossip to friends. */
   | {
       readonly do: 'say';
       readonly text: string;
       readonly group?: string | undefined;
       readonly files?: readonly Attachment[] | undefined;
     }
-  /** Says a message of a group anew. */
+  /** Replaces the text of a group message. */
   | { readonly do: 'edit'; readonly group: string; readonly id: string; readonly text: string }
   | { readonly do: 'take-back'; readonly group: string; readonly id: string }
-  /** Answers with an {@link Invitation}. `group`: also into that one. "": into a new one. */
+  /** Answers with an {@link Invitation}: to become friends, or to join `group`. A `group` of "" creates a new one. */
   | {
       readonly do: 'invite';
       readonly group?: string | undefined;
@@ -182,12 +182,12 @@ export type PageCommand =
       readonly befriend?: boolean | undefined;
       readonly anyMember?: boolean | undefined;
     }
-  /** Uses a friend's link. */
+  /** Accepts an invite. */
   | { readonly do: 'accept'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string }
   /**
-   * Removes somebody from a group, for good. With `now: false`, not while members are away: it answers with their
-   * names, and with an empty list after a removal.
+   * Removes a member for good, and answers with an empty list. With `now: false`, it instead answers with the names of
+   * the offline members, if there are any.
    */
   | {
       readonly do: 'remove';
@@ -202,55 +202,55 @@ export type PageCommand =
   | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
   /** Leaves a group with all of the user's devices. Its owner may name a `successor`. */
   | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
-  /** Answers as `remove` does. */
+  /** Changes roles. Like `remove`, it may answer with the names of offline members instead. */
   | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }
-  /** Ends a backup. Answers with the groups in which it still works. */
+  /** Revokes a backup. Answers with the groups in which it still works. */
   | { readonly do: 'revoke'; readonly id: string }
-  /** What the user wants to be called. */
+  /** Changes the user's display name. */
   | { readonly do: 'rename'; readonly name: string }
-  /** Answers with a {@link SavedBackup}. */
+  /** Makes a backup, and answers with a {@link BackupDownload}. */
   | { readonly do: 'backup' }
   /** Answers with an {@link Invitation} for another device of the user. */
   | { readonly do: 'link' }
-  /** Whether the newcomer with that code is theirs. */
+  /** Confirms or rejects the new device that shows `code`. */
   | { readonly do: 'confirm'; readonly code: string; readonly isOurs: boolean }
-  /** Removes a lost device from everything. `now`: also if that may lose something. */
+  /** Removes a lost device from all groups. With `now`, it does so even if messages may be lost. */
   | { readonly do: 'lose'; readonly device: string; readonly now: boolean }
-  /** What we call somebody. Only we see it. */
+  /** Sets a friend's nickname, which only the user sees. */
   | { readonly do: 'name'; readonly peer: string; readonly name: string }
   | { readonly do: 'config'; readonly change: ConfigChange }
-  /** Tells again what became of a message. */
+  /** Refreshes a message's delivery states. */
   | { readonly do: 'explain'; readonly id: string }
-  /** Begins or ends the practice with pretend friends. */
+  /** Starts or stops the demo. */
   | { readonly do: 'practise'; readonly on: boolean };
 
 export type ConfigChange = { readonly [Field in 'hops' | 'hear' | 'tell']?: GossipConfig[Field] | undefined };
 
 export interface Invitation {
   readonly link: string;
-  /** A page that makes the browser that opens it a friend. `undefined`: this node serves none. */
+  /** The invite as a URL of the friend page, for browsers; `undefined` if this node does not serve that page. */
   readonly page?: string;
-  /** Nobody on another machine can use it. */
+  /** Whether the invite has only loopback addresses, so that no other machine can use it. */
   readonly isLocal: boolean;
-  /** It names other members, who honour it while this node is offline. */
+  /** Set if the invite names other members, who honour it while this node is offline. */
   readonly namesOthers?: true;
 }
 
 export interface BackupDownload {
-  /** The six words that open it. */
+  /** The six words that decrypt the backup. */
   readonly words: string;
   /** The bytes of the file, in base64. */
   readonly data: string;
-  /** Which of the user's files it lacks, in words. Empty if none. */
+  /** A sentence that lists the user's files which the backup is missing; '' if there are none. */
   readonly leftOut: string;
 }
 
-/** What a page needs: a node in another process, or in its own tab. */
+/** The node behind a page, as the page's server or the friend page calls it. */
 export interface PageSource {
-  /** Everything now, then each change. @returns ends it */
+  /** Sends a snapshot, and then every update. @returns a function that unsubscribes */
   read(listener: PageListener): () => void;
   perform(command: PageCommand): Promise<unknown>;
-  /** Takes in a file for a message in a group. */
+  /** Stores a file as an attachment for a message in a group. */
   attach(group: string, source: FileSource, about: Pick<Attachment, 'name' | 'type'>): Promise<Attachment>;
   file(group: string, attachment: Attachment): Promise<GroupFile>;
 }

@@ -1,13 +1,13 @@
-/** Everybody that a node knows by name, with the figures of one app. */
+/** Builds the web page's list of people from a node's pals, links, and the metrics of one app. */
 import type { PeerId } from '../../base/ids.ts';
 import type { PeerMetrics } from '../../base/metrics.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { PersonView } from './page-protocol.ts';
 
-/** People in one picture (our choice: the table is still a table). Those who are connected come first. */
+/** The most people on a page, connected ones first (our choice: the table stays readable). */
 const MAX_PEOPLE = 150;
 
-/** One id for all devices of each friend, and ours for those of our user. By device. */
+/** Maps each device to its person's id. The user's devices map to this node's id. */
 export function personIdsOf({ id: our, me, pals }: HearsayNode): ReadonlyMap<string, string> {
   const friends = pals.people().flatMap(({ id, devices }) => devices.map((device) => [device, id] as const));
   return new Map([...friends, ...me.devices.map(({ id }) => [id, our] as const)]);

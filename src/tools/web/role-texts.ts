@@ -1,4 +1,4 @@
-/** What the page and the chat say about roles, in everyday words. */
+/** The texts of the web page and the chat about roles, in everyday words. */
 import type { Inviters, Proposal, Role } from '../../groups/group.ts';
 
 const ROLES: Readonly<Record<Role, readonly [other: string, me: string]>> = {
@@ -12,7 +12,7 @@ export const NO_OWNER = 'The group has no owner.';
 export const TAKE_OVER =
   'This is for a group whose owner is gone for good. You become its owner for those who agree, and each member is asked. You cannot take it back.';
 
-/** Such as "Bob is an admin", without a full stop. */
+/** Describes a role, such as "Bob is an admin", without a full stop. */
 export function roleText({
   name,
   me,
@@ -43,12 +43,12 @@ export function followText(name: string): string {
   return `${name} can then remove anybody, also you, and the present owner no longer counts as the owner for you. Ask the others first: you cannot take it back.`;
 }
 
-/** The warning before somebody becomes a reader. @param unheard the names of the members who are away */
+/** The warning before a member becomes a reader. @param unheard the names of the members who are offline */
 export function unheardReaderText(name: string, unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If ${name} can only read from now on, messages of ${name} that only they have seen are lost.`;
 }
 
-/** The warning before a group without roles gets them. */
+/** The warning before a group is upgraded to protocol v3, which has roles. */
 export const UPGRADE =
   'Upgrading keeps all people and messages, and cannot be undone. The person who started the group becomes its owner, and can name admins. Friends who have not updated hearsay get nothing new here until they do.';
 export const UPGRADED = 'This group was upgraded, so it can have an owner and admins now.';

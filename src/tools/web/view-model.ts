@@ -1,4 +1,4 @@
-/** The latest of everything that a page shows, and the pages that look at it. Knows nothing of nodes. */
+/** The web page's view model: holds the current state, and pushes changes to the listening pages. It knows no node. */
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { upsertRecent } from './recent-messages.ts';
@@ -16,17 +16,17 @@ import type {
   PageListener,
 } from './page-protocol.ts';
 
-/** Events for a page that opens now (our choice: more than anybody scrolls through). */
+/** Activity entries retained for a snapshot (our choice: more than anybody scrolls through). */
 const MAX_ACTIVITY = 200;
-/** Ten for each message that it gets. */
+/** Hops retained for a snapshot: ten for each message of a conversation. */
 const MAX_HOPS = 2_000;
-/** Files whose progress a page gets (our choice: those of the latest messages). */
+/** Attachments whose progress is retained for a snapshot (our choice: those of the latest messages). */
 const MAX_FILES = 1_000;
 
-/** A person has a message if one of the devices has it. */
+/** Delivery states, best first. A person's state is the best one among their devices. */
 const STATE_PRIORITY: readonly DeliveryView['state'][] = ['had', 'has', 'here', 'sent', 'waiting', 'away', 'refused'];
 
-/** What never changes. */
+/** The snapshot's fields that never change. */
 export type FixedFields = Pick<PageSnapshot, 'app' | 'beyond' | 'canPractise'>;
 
 export class ViewModel {
@@ -42,7 +42,7 @@ export class ViewModel {
   #people: readonly PersonView[] = [];
   #groups: readonly GroupView[] = [];
 
-  /** @param personOf one id for all devices of somebody */
+  /** @param personOf maps a device to its person's id */
   constructor(
     { me, ...frame }: FixedFields & Pick<PageSnapshot, 'me'>,
     personOf: (peer: string) => string = (peer) => peer,
@@ -50,7 +50,7 @@ export class ViewModel {
     [this.#me, this.#fixed, this.#personOf] = [me, frame, personOf];
   }
 
-  /** Everything now, then each change. @returns ends it */
+  /** Sends a snapshot, and then every update. @returns a function that unsubscribes */
   read(listener: PageListener): () => void {
     const [messages, happenings, hops] = [
       [...this.#messages.values()].sort((a, b) => a.at - b.at),
@@ -77,16 +77,16 @@ export class ViewModel {
     return this.#messages;
   }
 
-  /** Adds a message, or replaces what we knew of it. */
+  /** Inserts or replaces a message. */
   message(given: MessageView): void {
-    // Groups name people, and not devices.
+    // Group messages already refer to people, not devices.
     const message = given.group === undefined ? this.#ofPeople(given) : given;
     if (isSame(this.#messages.get(message.id), message)) return;
     upsertRecent(this.#messages, message);
     this.#emit({ is: 'message', message });
   }
 
-  /** It is no longer there. */
+  /** Removes a message that has left its group's history. */
   takenBack(id: string): void {
     if (this.#messages.delete(id)) this.#emit({ is: 'gone', message: id });
   }
@@ -97,17 +97,17 @@ export class ViewModel {
     this.#emit({ is: 'file', file });
   }
 
-  /** Each one counts once: a friend may send the same message without end. */
+  /** Records a hop once, since a peer may send the same message without end. */
   hop(given: HopView): void {
     const hop = { ...given, from: this.#personOf(given.from), to: this.#personOf(given.to) };
-    if (hop.from === hop.to) return; // Between devices of ours.
+    if (hop.from === hop.to) return; // A hop between two devices of one person is not shown.
     if (this.#hops.has(hopKey(hop))) return;
     this.#hops.set(hopKey(hop), hop);
     keepNewest(this.#hops, MAX_HOPS);
     this.#emit({ is: 'hop', hop });
   }
 
-  /** The same again replaces the one before, and counts. */
+  /** Logs an event. A repeat replaces the earlier entry, and increments its count. */
   logActivity(text: string, device?: string, isTrouble = false): void {
     const peer = device && this.#personOf(device);
     const key = `${peer} ${text}`;
@@ -164,7 +164,7 @@ export function hopKey({ message, from, to }: HopView): string {
   return `${message} ${from} ${to}`;
 }
 
-/** All of it is JSON, made in the same way each time. */
+/** Compares by JSON text, which suffices because each value is built with its keys in the same order. */
 function isSame(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

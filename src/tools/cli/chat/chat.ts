@@ -1,4 +1,4 @@
-/** `hearsay chat`: talks in a group until it is interrupted or its input ends. */
+/** `hearsay chat`: a terminal chat in one group. It runs until it is interrupted or its input ends. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { BehaviorSubject, filter, firstValueFrom, merge, timer } from 'rxjs';
@@ -29,32 +29,35 @@ import { formatTime } from './format-time.ts';
 export interface ChatOptions extends CommonOptions {
   readonly port: number;
   readonly hostAlias?: string;
-  /** What friends call the user. */
+  /** The user's display name. */
   readonly name?: string;
-  /** The user's name for the group of a friend. */
+  /** The local name for a group that is joined by invite. */
   readonly as?: string;
   readonly groupProtocol?: 2 | 3;
 }
 
 /**
- * Typed alone, or with a number of people, it prints an invite. With `guests`, that makes no friends. With `direct`,
- * only this node honours it.
+ * `/invite [people] [guests] [direct]`. With `guests`, the invite makes no pals. With `direct`, only this node honours
+ * it.
  */
 const INVITE = /^\/invite(?: +(\d+))?( +guests?)?( +direct)?$/;
-/** On a terminal, whatever looks like a command is none of the others' business, also with a typo. */
+/** On a terminal, a line that looks like a command is never sent to the group, even if it is mistyped. */
 const COMMAND = /^\/(\w+)\b *(.*)$/;
-/** What a shell acts on, also between quotes. A friend chose the name of the group. */
+/**
+ * Characters that a shell interprets even inside double quotes. A group's name comes from a peer, so it is untrusted.
+ */
 const SHELL_SPECIAL = /["$`\\]/;
-/** Whoever was silent for so long sees when the next message was written, in ms (our choice). */
+/** A message gets a timestamp if it is this far from the previous one (our choice). */
 const GAP_MS: number = 60 * 60 * 1_000;
 /** How long the first line of a pipe waits for a friend to come online. The same as in `hearsay up --stdin`. */
 const FIRST_FRIEND_MS = 10_000;
-/** How long the end of a pipe waits until friends who are online have its lines (our choice). */
+/** How long a piped chat waits at its end for receipts from the members who are online (our choice). */
 const RECEIPTS_MS = 10_000;
 /** How long the command waits for its own node (our choice). */
 const NODE_TIMEOUT_MS = 5_000;
 
 /**
+ * Runs a chat on the node that is running in `dir`, or else on a new one.
  * @param place the name of a group, or an invite to one
  * @returns whether every line was sent
  * @throws HearsayError as `createNode`, `node.group` and `node.accept` do
@@ -88,7 +91,7 @@ export async function chat(place: string, options: ChatOptions, terminal: Termin
   }
 }
 
-/** Terminals quote a path that somebody drags into them. */
+/** Removes the quotes and escapes that a terminal adds to a dragged path. */
 function unquoted(path: string): string {
   return path
     .trim()
@@ -96,7 +99,7 @@ function unquoted(path: string): string {
     .replace(/\\ /g, ' ');
 }
 
-/** A group of a node that is running in another process. */
+/** Returns a proxy for a group of a node in another process, over the control socket. */
 async function roomOf(dir: string, place: string, as: string | undefined): Promise<ChatGroup> {
   const entered = (await ask(dir, { do: 'enter', place, as: as ?? null })) as Pick<
     ChatGroup,
@@ -117,7 +120,7 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
 
 class ChatSession {
   readonly #room: ChatGroup;
-  /** Of the node. */
+  /** The node's listen addresses. */
   readonly #addresses: readonly string[];
   readonly #firstFriendMs: number;
   readonly #dir: string;
@@ -128,17 +131,17 @@ class ChatSession {
   readonly #roles: RoleCommands;
   readonly #shutdown: Shutdown;
   readonly #people$ = new BehaviorSubject<readonly Person[]>([]);
-  /** Lines that were sent and have not come back yet. */
+  /** Sent lines that the group has not yet emitted as messages. */
   readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
-  /** Those who have yet to confirm our lines. */
+  /** The names of the members whose receipts are outstanding. */
   readonly #unconfirmed$ = new BehaviorSubject<readonly string[]>([]);
   #screen: Screen | undefined;
-  /** When the last message on the screen was written. */
+  /** The timestamp of the last printed message. */
   #lastMs = Infinity;
   #isOk = true;
   #hasSent = false;
 
-  /** @param patienceMs how long the first line of a pipe waits for a friend to come online */
+  /** @param waitMs how long the first line of a pipe waits for a friend to come online */
   constructor(
     room: ChatGroup,
     addresses: readonly string[],
@@ -187,7 +190,7 @@ class ChatSession {
     return this.#isOk;
   }
 
-  /** Our node ends with the pipe, and friends who are online would get the rest only at its next start. */
+  /** Waits for receipts, because the node ends with the pipe and would deliver the rest only at its next start. */
   async #awaitReceipts(): Promise<void> {
     await this.#until(this.#unconfirmed$, (names) => names.length === 0, RECEIPTS_MS);
     const names = this.#unconfirmed$.value;
@@ -199,7 +202,7 @@ class ChatSession {
     );
   }
 
-  /** Waits, but not for ever. */
+  /** Waits for a value that fits, a timeout or the shutdown, whichever comes first. */
   async #until<T>(values$: Observable<T>, fits: (value: T) => boolean, waitMs = NODE_TIMEOUT_MS): Promise<void> {
     await firstValueFrom(merge(values$.pipe(filter(fits)), timer(waitMs), this.#shutdown.requested));
   }
@@ -216,7 +219,7 @@ class ChatSession {
   async #sendInput(screen: Screen): Promise<void> {
     let firstFriend: Promise<void> | undefined;
     for await (const text of screen.lines) {
-      // A pipe may end at once, and our node with it. So its first line waits until somebody can take it.
+      // A pipe may end at once, and the node with it. So the first line waits for a member to come online.
       if (!screen.isTerminal)
         await (firstFriend ??= this.#until(
           this.#people$,
@@ -250,11 +253,11 @@ class ChatSession {
     }
   }
 
-  /** Somebody may go on typing, since a file can take long. */
+  /** Runs a slash command. The input loop does not await it, since a file transfer can take long. */
   async #runCommand(text: string): Promise<void> {
     const [, command = '', about = ''] = COMMAND.exec(text)!;
     try {
-      // Both get each command, since any other one ends a question.
+      // Both handlers get every command, because any other command cancels a pending confirmation.
       const answers = [this.#members.run(command, about, this.#people$.value), this.#roles.run(command, about)];
       const answer = (await Promise.all(answers)).find((one) => one !== undefined);
       if (answer === '') return;
@@ -299,7 +302,7 @@ class ChatSession {
       this.#note(`${where}, they can open this in a browser instead:`);
       this.#note(page);
     } catch (error) {
-      // A script that asked for an invite has to learn that it got none.
+      // A script that asked for an invite must see the failure in the exit code.
       this.#isOk &&= !isAsked;
       this.#note((error as Error).message, 'yellow');
     }
@@ -315,37 +318,37 @@ class ChatSession {
     if (isSent) this.#sent$.next(others);
     this.#printTime(news.at);
     const hasFiles = !from.me && this.#files.collect(data);
-    // On a terminal, the user has typed it there.
+    // A terminal already shows the line that the user typed.
     if (!isSent || this.#screen?.isTerminal !== true)
       this.#print(news, `${styled(this.#terminal.output, 'bold', printable(from.name))}: ${printable(textOf(data))}`);
     if (hasFiles && this.#screen?.isTerminal === true) this.#note('Type /save to get it into this folder.');
   }
 
   #warn(event: GroupEvent): void {
-    // These two also mean that something is missing here.
+    // These two events have no everyday text, but mean that data is missing on this device.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
-    // The news about people say more of a proposal.
+    // `RoleCommands` reports a proposal in more detail.
     if (text !== undefined && event.name !== 'proposal' && !this.#members.isLeaving) this.#note(text, 'yellow');
   }
 
-  /** What stands on the screen stays there. */
+  /** Prints an edit or a take-back as a new line, since printed lines cannot be changed. */
   #printCorrection(news: Extract<ChatUpdate, Message>): void {
     const { id, name } = news.from;
-    // All that a muted person said is gone at once.
+    // Muting removes all of a person's messages at once, which is not worth a line for each.
     if (this.#people$.value.some((person) => person.id === id && person.muted)) return;
     const change = news.type === 'changed' ? `: ${printable(textOf(news.data))} [changed]` : ' took a message back';
     this.#print(news, `${styled(this.#terminal.output, 'bold', printable(name))}${change}`);
   }
 
-  /** After a while, "I am at the door" needs a time. */
+  /** Prints a timestamp after a gap, since "I am at the door" means little without one. */
   #printTime(at: number): void {
     const lastMs = Math.min(this.#lastMs, Date.now());
     this.#lastMs = at;
     if (Math.abs(at - lastMs) > GAP_MS) this.#note(formatTime(at, Date.now()));
   }
 
-  /** Tells who comes and goes, and whose role has changed. */
+  /** Prints changes of presence and roles. */
   #onPeople(news: ChatPeople): void {
     const { people } = news;
     for (const line of this.#roles.update(news)) if (!this.#members.isLeaving) this.#note(line);
@@ -358,7 +361,7 @@ class ChatSession {
     if (me !== undefined) this.#screen?.setPrompt(promptOf(me.name));
   }
 
-  /** The node has ended. */
+  /** Ends the chat because its node has stopped. */
   #fail({ message }: Error): void {
     if (this.#members.isLeaving) return;
     this.#isOk = false;
@@ -380,7 +383,7 @@ class ChatSession {
   }
 }
 
-/** The command for the same invite, as only this node honours it. */
+/** Builds the slash command for the same invite, honoured by this node only. */
 function directInvite({ people, befriend }: ChatInvite): string {
   return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;
 }
@@ -394,15 +397,18 @@ function isOtherOnline({ me, online }: Person): boolean {
 }
 
 /**
- * A line for any shell, also that of Windows. Without the package, it fails: the name is free on npm, so `npx` alone
- * would run the code of whoever takes it.
+ * Builds a command line for any shell, including Windows'. `--offline` makes it fail without the package: the name is
+ * unclaimed on npm, so plain `npx` would run the code of anybody who claims it.
  */
 function commandFor(place: string, dir: string = HOME): string {
   const word = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `"${printable(text)}"`);
   return `npx --offline hearsay chat ${word(place)}${dir === HOME ? '' : ` --dir ${word(dir)}`}`;
 }
 
-/** @returns `undefined` if the group has no room for such a link, or if it or the running node is too old for one */
+/**
+ * Makes an invite that any member can honour.
+ * @returns `undefined` if the group has no capacity for one, or if the group or the running node does not support it
+ */
 export async function linkForAnyMember(
   room: Pick<ChatGroup, 'invite'>,
   options: ChatInvite,

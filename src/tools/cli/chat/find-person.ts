@@ -1,18 +1,18 @@
-/** Finds the member whom the user of a chat means. */
+/** Resolves a name or id prefix, as typed in the chat, to a member. */
 import type { Person } from '../../../groups/group.ts';
 
-/** Digits of an id that tell people of one name apart. */
+/** Hex digits of an id that tell people with the same name apart. */
 export const ID_DIGITS = 8;
 
 /**
  * @param typed a name, or the start of an id
  * @param orMe whether the user may be meant
- * @returns the person, or what to tell the user
+ * @returns the person, or a message for the user if there is no unique match
  */
 export function findPerson(people: readonly Person[], typed: string, orMe = false): Person | string {
   const plain = (name: string): string => name.normalize('NFKC').trim().toLowerCase();
   const others = people.filter(({ me }) => orMe || !me);
-  // Ids first, since a member can take the id of another as a name.
+  // Ids take precedence, since a member can use another member's id as a name.
   const byId = others.filter(({ id }) => typed.length >= ID_DIGITS && id.startsWith(typed));
   const found = byId.length > 0 ? byId : others.filter(({ name }) => plain(name) === plain(typed));
   if (found.length === 1) return found[0]!;

@@ -1,4 +1,4 @@
-/** The commands of a chat about its members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
+/** The chat's commands about members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
 import type { Person } from '../../../groups/group.ts';
 import type { ChatGroup } from '../../../node/control/chat-group.ts';
 import { unheardText } from '../../web/group-texts.ts';
@@ -10,19 +10,19 @@ export class MemberCommands {
   /** True from the moment at which the user has confirmed `/leave`. */
   isLeaving = false;
   readonly #room: Pick<ChatGroup, 'name' | 'change'>;
-  /** The question that the user was asked last. The same command again means yes. */
+  /** The command that awaits confirmation. Typing it again confirms it. */
   #asked: { readonly about: string; readonly isWarned: boolean } | undefined;
 
   constructor(room: Pick<ChatGroup, 'name' | 'change'>) {
     this.#room = room;
   }
 
-  /** The user has typed something else, so the question is void. */
+  /** Drops the pending confirmation, because the user typed something else. */
   cancelConfirmation(): void {
     this.#asked = undefined;
   }
 
-  /** @returns what to tell the user; `undefined` if it is another command */
+  /** @returns the reply to the user; `undefined` if the command is not one of this class's */
   async run(command: string, about: string, people: readonly Person[]): Promise<string | undefined> {
     const asked = this.#asked;
     this.#asked = undefined;
@@ -37,7 +37,7 @@ export class MemberCommands {
     return command === 'mute' ? `What ${name} says is hidden on all your devices.` : `You see again what ${name} says.`;
   }
 
-  /** @param isWarned whether the user knows that members are away; `undefined` before the first question */
+  /** @param isWarned whether the user was warned of offline members; `undefined` before the first confirmation */
   async #remove({ id, name }: Person, isWarned: boolean | undefined, command: 'remove' | 'unfriend'): Promise<string> {
     const unfriend = command === 'unfriend';
     if (isWarned === undefined) {
@@ -55,7 +55,7 @@ export class MemberCommands {
     return `${unheardText(name, away)} To do it anyway, type the same again.`;
   }
 
-  /** @param typed for an owner: who is the next one */
+  /** @param typed the successor's name, if the user is the owner */
   async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
     const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
     const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : findPerson(people, typed);

@@ -1,4 +1,4 @@
-/** Files of a chat at a terminal: shown by name, and saved when the user wants them. */
+/** Attachments in the terminal chat: lists them by name, and saves them on `/save`. */
 import { chmod, constants, copyFile } from 'node:fs/promises';
 import { join, parse } from 'node:path';
 import { from, lastValueFrom, mergeMap } from 'rxjs';
@@ -7,15 +7,17 @@ import type { Attachment } from '../../../groups/files/attachment.ts';
 import type { ChatGroup } from '../../../node/control/chat-group.ts';
 import { payloadText } from '../../../base/util/payload-text.ts';
 
-/** Files that `/save` still knows, and names that it tries for each (our choice). */
+/**
+ * Unsaved attachments that are retained for `/save`. `MAX_NAMES` bounds the file names tried for each (our choices).
+ */
 const MAX_FILES = 100;
 const MAX_NAMES = 1_000;
-/** Files that `/save` waits for at a time. Each takes one of the control socket's 16 connections. */
+/** Concurrent downloads of `/save`. Each takes one of the control socket's 16 connections. */
 const MAX_AT_ONCE = 6;
 /** The longest name that common file systems take, less room for ` (1000)`. */
 const MAX_NAME_BYTES = 248;
 
-/** What a message says, with the names of its files. */
+/** Renders a message's text, followed by the names of its attachments. */
 export function textOf(data: unknown): string {
   const said = payloadText(data);
   const all = attachmentsIn(data).map(({ name }) => name);
@@ -27,7 +29,7 @@ export function textOf(data: unknown): string {
 export class ReceivedFiles {
   readonly #room: ChatGroup;
   #unsaved: readonly Attachment[] = [];
-  /** The number of files that made room for newer ones since the last `/save`. */
+  /** The number of attachments evicted from `#unsaved` since the last `/save`. */
   #forgotten = 0;
   /** Files that a `/save` is waiting for. */
   readonly #awaited = new Set<Attachment>();
@@ -36,7 +38,7 @@ export class ReceivedFiles {
     this.#room = room;
   }
 
-  /** @returns whether the message has any */
+  /** Notes a message's attachments for the next `/save`. @returns whether the message has any */
   collect(data: unknown): boolean {
     const files = attachmentsIn(data);
     this.#forgotten += Math.max(0, this.#unsaved.length + files.length - MAX_FILES);
@@ -45,8 +47,8 @@ export class ReceivedFiles {
   }
 
   /**
-   * Copies the new ones into a folder, and replaces nothing there: first those that are here, then the others as they
-   * come. What failed can be saved the next time.
+   * Copies the unsaved attachments into a folder without overwriting: first those stored locally, then the others as
+   * they arrive. The next call retries those that failed.
    * @param tell gets a line for the user about each file
    */
   async save(folder: string, tell: (text: string, isTrouble?: boolean) => void): Promise<void> {
@@ -67,7 +69,7 @@ export class ReceivedFiles {
     };
     const missing: Attachment[] = [];
     await forEachLimited(files, async (file) => {
-      // A node of an earlier release does not know the question.
+      // A running node of an earlier release may not know the `has-file` request.
       if (await this.#room.has(file).catch(() => false)) await save(file);
       else missing.push(file);
     });
@@ -82,7 +84,7 @@ async function forEachLimited(files: readonly Attachment[], work: (file: Attachm
   await lastValueFrom(from(files).pipe(mergeMap(work, MAX_AT_ONCE)), { defaultValue: undefined });
 }
 
-/** Keeps the end, which has the extension. */
+/** Shortens a file name from the front, which preserves its extension, and replaces leading dots and spaces. */
 function safeFileName(name: string): string {
   const characters = [...name];
   while (Buffer.byteLength(characters.join('')) > MAX_NAME_BYTES) characters.shift();

@@ -1,4 +1,4 @@
-/** The commands of a chat about roles, and what it says when roles change. */
+/** The chat's commands about roles, and its notices when roles change. */
 import type { Person } from '../../../groups/group.ts';
 import type { ChatGroup, ChatPeople } from '../../../node/control/chat-group.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../web/role-texts.ts';
@@ -11,9 +11,9 @@ const AGAIN = 'To go ahead, type the same again.';
 
 export class RoleCommands {
   readonly #room: Pick<ChatGroup, 'change'>;
-  /** `undefined` until the first news. */
+  /** The latest members and roles; `undefined` until the first update. */
   #last: ChatPeople | undefined;
-  /** The question that the user was asked last. The same command again means yes. */
+  /** The command that awaits confirmation. Typing it again confirms it. */
   #asked: string | undefined;
 
   constructor(room: Pick<ChatGroup, 'change'>) {
@@ -24,18 +24,18 @@ export class RoleCommands {
     return this.#last?.roles !== undefined;
   }
 
-  /** The user has typed something else, so the question is void. */
+  /** Drops the pending confirmation, because the user typed something else. */
   cancelConfirmation(): void {
     this.#asked = undefined;
   }
 
-  /** @returns what to tell the user about the differences from the last news */
+  /** @returns notices for the user about the changes since the last update */
   update(now: ChatPeople): readonly string[] {
     const [before, { people, roles }] = [this.#last, now];
     this.#last = now;
     if (roles === undefined) return [];
     const isNews = ({ id, me, role }: Person): boolean => {
-      // At the start, only a reader has to be told.
+      // At the start, the only notice is that the user is a reader.
       if (before === undefined) return me && role === 'reader';
       return role !== (before.people.find((one) => one.id === id)?.role ?? role);
     };
@@ -49,7 +49,7 @@ export class RoleCommands {
     ];
   }
 
-  /** @returns what to tell the user: empty if the group's news will say it, `undefined` for another command */
+  /** @returns the reply to the user: empty if a notice will follow, `undefined` if the command is not this class's */
   async run(command: string, about: string): Promise<string | undefined> {
     const [asked, people] = [this.#asked, this.#last?.people ?? []];
     this.#asked = undefined;

@@ -1,13 +1,13 @@
-/** A terminal where lines arrive while the user types another one. In a pipe, they are just lines. */
+/** A line editor that prints incoming lines above the one being typed. In a pipe, it only reads and writes lines. */
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline';
 import type { Interface } from 'node:readline';
 import type { Terminal } from '../terminal.ts';
 import { textStream } from '../text-input.ts';
 
 export class Screen {
-  /** What the user types. */
+  /** The lines of standard input. */
   readonly lines: Interface;
-  /** Whether the user sees what was typed. */
+  /** Whether input and output are both TTYs, so that typed text is echoed. */
   readonly isTerminal: boolean;
   readonly #output: Terminal['output'];
   #isOpen = true;
@@ -21,25 +21,24 @@ export class Screen {
     });
     this.lines.once('close', () => {
       this.#isOpen = false;
-      // What comes next has its own line.
+      // End the prompt's line, so that later output starts on a new one.
       if (this.isTerminal) output.write('\n');
     });
     this.prompt();
   }
 
-  /** Lets the user type the next line. */
+  /** Shows the prompt for the next line. */
   prompt(): void {
     if (this.isTerminal && this.#isOpen) this.lines.prompt(true);
   }
 
-  /** Puts other words before what the user types. */
   setPrompt(prompt: string): void {
     if (this.lines.getPrompt() === prompt) return;
     this.lines.setPrompt(prompt);
     this.prompt();
   }
 
-  /** Writes above the unfinished line. */
+  /** Runs `write` with the unfinished line cleared, and then redraws that line. */
   above(write: () => void): void {
     if (!this.isTerminal || !this.#isOpen) return write();
     const { rows } = this.lines.getCursorPos();
@@ -47,7 +46,7 @@ export class Screen {
     cursorTo(this.#output, 0);
     clearScreenDown(this.#output);
     write();
-    // `prompt` goes up by as many rows as the line had.
+    // `prompt` moves the cursor up by as many rows as the unfinished line had.
     this.#output.write('\n'.repeat(rows));
     this.prompt();
   }

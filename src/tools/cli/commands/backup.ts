@@ -1,4 +1,4 @@
-/** `hearsay backup`, `restore` and `name`: what a person needs to stay the same one on another device. */
+/** `hearsay backup`, `restore` and `name`: the user's backups and display name. */
 import { open } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { resolve } from 'node:path';
@@ -23,11 +23,11 @@ import type { Terminal } from '../terminal.ts';
 import { textStream } from '../text-input.ts';
 import { idOf } from './node.ts';
 
-/** Words of a backup. */
+/** The number of words in a backup's passphrase. */
 const WORDS = 6;
-/** Characters after which we stop waiting for them (our choice). */
+/** Reading the passphrase stops after this many characters (our choice). */
 const MAX_TYPED = 1_000;
-/** Backups of all versions begin so. */
+/** The prefix of a backup file in every format version. */
 const BACKUP_MAGIC = 'hearsay-backup-';
 
 interface BackupOptions extends CommonOptions {
@@ -84,7 +84,7 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
     });
 }
 
-/** Says what a new device has, and how to go on. */
+/** Summarises the groups and friends of a newly linked or restored device, and names the next command. */
 export function newDeviceText({ name, groups, pals }: HearsayNode, dir: string): string {
   return `You are ${name} here, too, with ${count(groups.length, 'group')} and ${count(pals.people().length, 'friend')}. Run \`${startCommandFor(dir)}\` to go on.`;
 }
@@ -99,7 +99,7 @@ async function listBackups(dir: string, json: true | undefined, terminal: Termin
   }
 }
 
-/** @returns whether it has ended in all groups */
+/** @returns whether the backup was revoked in all groups */
 async function revokeBackup(dir: string, id: string, json: true | undefined, terminal: Terminal): Promise<boolean> {
   const still = await askMe(dir, { do: 'backups', revoke: id }, (me) => me.revoke(id));
   for (const one of still) print(terminal, json, one, [printable(stillThereText('That backup', one))]);
@@ -109,14 +109,14 @@ async function revokeBackup(dir: string, id: string, json: true | undefined, ter
   return still.length === 0;
 }
 
-/** Asks the node that runs there, or one that starts for this. */
+/** Sends a request to the node running in `dir`, or else runs `own` on a temporary node. */
 async function askMe<T>(dir: string, request: ControlRequest, own: (me: Me) => T | Promise<T>): Promise<T> {
   if (await isRunning(dir)) return (await ask(dir, request)) as T;
   await using node = await createNode({ dir, listen: false, name: await readName(dir) });
   return await own(node.me);
 }
 
-/** Of the node that runs there, or of one that starts for this. */
+/** Makes a backup on the node running in `dir`, or else on a temporary node. */
 async function backupOf(dir: string): Promise<Backup> {
   if (await isRunning(dir)) {
     const { data, ...rest } = (await ask(dir, { do: 'backup' })) as Omit<Backup, 'data'> & { readonly data: string };
@@ -126,7 +126,7 @@ async function backupOf(dir: string): Promise<Backup> {
   return await node.me.backup();
 }
 
-/** Looks at the start first, so that a film that was given by mistake is not read whole. */
+/** Checks the magic prefix first, so that a video given by mistake is not read whole. */
 async function readBackup(path: string): Promise<Uint8Array> {
   const unreadable = (cause: unknown): never => {
     throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'file', rule: 'to be a readable file', value: path, cause });
@@ -146,12 +146,12 @@ async function readBackup(path: string): Promise<Uint8Array> {
   }
 }
 
-/** People paste them in several lines. */
+/** Reads the passphrase from standard input. It may span several lines. */
 async function typedWords({ input }: Terminal): Promise<string> {
   let typed = '';
   for await (const text of createInterface({ input: textStream(input) })) {
     typed += `${text} `;
-    // A label such as `Words:` is none of them.
+    // A leading label such as `Words:` does not count as a word.
     if (typed.length > MAX_TYPED || (typed.replace(/^[^:]*:/, '').match(/\p{L}+/gu) ?? []).length >= WORDS) break;
   }
   // An open standard input would keep the process running.

@@ -1,4 +1,4 @@
-/** The options of `hearsay chat`. */
+/** Registers `hearsay chat` and its options. The chat itself is loaded on demand. */
 import type { Command } from 'commander';
 import { groupProtocolOption, homeDirOption, hostOption, jsonOption, portOption } from '../arguments.ts';
 import type { ChatOptions } from '../chat/chat.ts';

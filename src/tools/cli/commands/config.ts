@@ -1,6 +1,6 @@
 /**
- * `hearsay config`: reads and changes the gossip config of a running agent, on this node or on one that has us as an
- * admin.
+ * `hearsay config`: reads and changes the gossip config of a running agent, on this node or on a peer that lists this
+ * node as an admin.
  */
 import { Argument } from 'commander';
 import type { Command } from 'commander';
@@ -22,7 +22,7 @@ const UP_FIELDS: readonly string[] = ['period', 'update', 'connect'];
 
 const LABEL = 'label:';
 
-/** A value of the config, as `hearsay config set` takes it. */
+/** Formats a config value in the syntax that `hearsay config set` accepts. */
 export function settingText(value: GossipConfig[keyof GossipConfig]): string {
   return typeof value === 'object' ? printable(`${LABEL}${value.label}`) : String(value);
 }
@@ -44,7 +44,7 @@ export function addConfig(program: Command, terminal: Terminal): void {
       const value = (found as Readonly<Record<string, unknown>>)[only];
       return print(terminal, asJson, { [only]: value }, [printable(`${only} ${String(value)}`)]);
     }
-    // A config of another node has its fields in another order.
+    // A peer's config may have its fields in another order, so print them in the order of `FIELDS`.
     const fields = FIELDS.filter((name) => only === undefined || name === only).map(
       (name) => [name, (found as GossipConfig)[name]] as const,
     );
@@ -91,7 +91,7 @@ function targetOf({ topic, peer }: ConfigOptions, field = ''): ConfigTarget {
   return { topic: UP_FIELDS.includes(field) ? UP : (topic ?? null), peer: peer ?? null };
 }
 
-/** Gives the value its type. The agent checks whether it is allowed. */
+/** Parses a value by its field's type. The agent checks the range. */
 function valueOf(field: string, text: string): unknown {
   if (field === 'connect') return text.split(',').filter((address) => address !== '');
   if (field === 'period') return text.trim() === '' || !Number.isFinite(Number(text)) ? text : Number(text);

@@ -1,4 +1,4 @@
-/** `hearsay invite` and `uninvite`. */
+/** `hearsay invite` and `uninvite`: create and revoke invites on a running node. */
 import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
 import { homeDirOption, jsonOption, parseNumber } from '../arguments.ts';
@@ -29,7 +29,7 @@ export function addInvites(program: Command, terminal: Terminal): void {
     .action(async ({ dir, days, people, json, qr }: InviteOptions) => {
       expect(days > 0 && days <= MAX_DAYS, '--days', `to be more than 0 and at most ${MAX_DAYS}`, days);
       const ttlMs = Math.round(days * DAY_MS);
-      // A node that an earlier version runs knows no `people`.
+      // `people` is sent only when needed, because a running node of an earlier release does not know it.
       const link = (await ask(dir, { do: 'invite', ttlMs, ...(people !== 1 && { people }) })) as string;
       if (qr === true) await showCode(terminal, link);
       print(terminal, json, { link }, [link]);

@@ -1,4 +1,4 @@
-/** `hearsay link`: makes another device one of the user's. */
+/** `hearsay link`: links another device to the user, after both show the same confirmation code. */
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Interface } from 'node:readline';
@@ -26,7 +26,7 @@ interface LinkOptions extends CommonOptions {
   readonly hostAlias?: string;
 }
 
-/** {@link DeviceLinkPrompts} of the node here, or of one in another process. */
+/** The {@link DeviceLinkPrompts} of a node in this process or in another one. */
 interface Linkable {
   readonly addresses: readonly string[];
   open(): Observable<unknown>;
@@ -89,7 +89,7 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
   }
 }
 
-/** Emits `true` once a device is in. */
+/** Shows the link, or asks the user to confirm a device's code. Yields `true` once a device is admitted. */
 async function* onLinkUpdate(
   update: DeviceLinkUpdate,
   linking: Linkable,

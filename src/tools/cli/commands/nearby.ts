@@ -1,4 +1,4 @@
-/** `hearsay pals nearby`: finds people in the same network, and makes one of them a pal. */
+/** `hearsay pals nearby`: finds people in the local network by mDNS, and pairs with one by comparing a code. */
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
@@ -51,7 +51,7 @@ async function befriend(dir: string, terminal: Terminal, lines: Lines): Promise<
   note(terminal, `You and ${name} are now pals.`);
 }
 
-/** Prints people as they come, until one is chosen. */
+/** Prints nearby people as they are discovered, until the user picks one. */
 async function choose(dir: string, terminal: Terminal, lines: Lines): Promise<Person | undefined> {
   const shown: Person[] = [];
   let typed = lines.next();

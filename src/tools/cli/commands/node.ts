@@ -1,4 +1,4 @@
-/** `hearsay id`, `status` and `peers`. */
+/** `hearsay id`, `status` and `peers`: read-only queries about a node. */
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -31,7 +31,8 @@ export function addNode(program: Command, terminal: Terminal): void {
 }
 
 /**
- * Never creates an identity: only the node does, because it holds the directory's lock.
+ * Reads a node's peer id from its directory. It never creates an identity: only the node does, because it holds the
+ * directory's lock.
  * @throws HearsayError `HEARSAY_BAD_IDENTITY` if there is no node
  */
 export async function idOf(dir: string): Promise<string> {

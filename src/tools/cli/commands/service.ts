@@ -16,14 +16,14 @@ interface ServiceOptions {
 }
 
 const DEFAULT_PORT = 7_700;
-/** Lower ports take a capability. */
+/** Binding a lower port needs `CAP_NET_BIND_SERVICE`. */
 const FIRST_FREE_PORT = 1_024;
-/** `StateDirectory=hearsay` makes it. */
+/** The node's directory, which systemd creates for `StateDirectory=hearsay`. */
 const DIR = '/var/lib/hearsay';
-/** `ProtectHome` and `PrivateTmp` hide these from the service. */
+/** Paths that `ProtectHome` and `PrivateTmp` hide from the service. */
 const HIDDEN = /^\/(home|root|run\/user|tmp|var\/tmp)\//;
 
-/** See systemd.exec(5). `MemoryDenyWriteExecute` is missing because V8 compiles code while it runs. */
+/** Sandboxing options of systemd.exec(5). `MemoryDenyWriteExecute` is left out because it breaks V8's JIT. */
 const HARDENING: readonly string[] = [
   'UMask=0077',
   'NoNewPrivileges=yes',
@@ -60,7 +60,7 @@ export function addService(program: Command, terminal: Terminal): void {
     .option('--user <user>', 'the system user that runs it', 'hearsay')
     .action(async (options: ServiceOptions) => {
       await check(options);
-      // `hearsay` on the path is a link, which may lie where the service cannot read.
+      // `hearsay` on the PATH is a symlink, which may lie where the service cannot read.
       const command = await realpath(process.argv[1]!);
       for (const text of unitOf(options, [process.execPath, command])) line(terminal, text);
       for (const path of [process.execPath, command].filter((each) => HIDDEN.test(each)))
@@ -72,7 +72,7 @@ export function addService(program: Command, terminal: Terminal): void {
     });
 }
 
-/** Refuses now what would make the service fail at each start. */
+/** Rejects options that would make the service fail at every start. */
 async function check({ port, hostAlias, name, user }: ServiceOptions): Promise<void> {
   expect(isPort(port) && port > 0, '--port', `to be a whole number from 1 to ${MAX_PORT}`, port);
   expect(/^[a-z_][\w-]{0,30}$/i.test(user), '--user', 'to be the name of a system user', user);
@@ -104,7 +104,7 @@ export function unitOf({ port, hostAlias, name, user }: ServiceOptions, program:
     'SyslogIdentifier=hearsay',
     'Restart=always',
     'RestartSec=10',
-    // A usage error does not heal.
+    // Exit code 2 is a usage error, which no restart fixes.
     'RestartPreventExitStatus=2',
     'TimeoutStopSec=30',
     `CapabilityBoundingSet=${capabilities}`,
@@ -116,7 +116,7 @@ export function unitOf({ port, hostAlias, name, user }: ServiceOptions, program:
   ];
 }
 
-/** A word of a command line, as systemd.service(5) reads it: `%` begins a specifier, and `$` a variable. */
+/** Quotes an argument for systemd.service(5), where `%` begins a specifier and `$` a variable. */
 function quoted(word: string): string {
   if (/^[\w./:@=-]+$/.test(word)) return word;
   return word === ';' ? '\\;' : JSON.stringify(word).replace(/[%$]/g, '$&$&');

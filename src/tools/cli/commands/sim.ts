@@ -51,7 +51,7 @@ export function addSim(program: Command, terminal: Terminal, run: Simulator = si
   });
 }
 
-/** Adds the options of the scenarios that simulate people and their pals. */
+/** Adds the options of the scenarios that run on a friend graph. */
 function addPeople(sim: Command, terminal: Terminal): void {
   const { degree, relay, pass, spies, blackHoles, linked, away, dialable } = DEFAULT_SIMULATE_OPTIONS;
   sim
@@ -94,7 +94,7 @@ function addPeople(sim: Command, terminal: Terminal): void {
     .option('--dialable <share>', 'doors: share of the nodes that others can dial', parseNumber, dialable);
 }
 
-/** Our choice: 64 bytes for each edge that a graph may have. */
+/** The largest edge list file (our choice: 64 bytes for each edge that a graph may have). */
 const MAX_GRAPH_BYTES: number = 128 * 2 ** 20;
 
 function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph'] {

@@ -1,18 +1,20 @@
-/** `hearsay status`: the whole node on one screen. */
+/** Formats the output of `hearsay status`: the whole node on one screen. */
 import type { AppMetrics, Link } from '../../../base/metrics.ts';
 import type { PalOutlook } from '../../../node/control/port.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { printable } from '../terminal.ts';
 import { settingText } from './config.ts';
 
-/** Pals that we show, those for whom something comes next first (our choice: a screen). */
+/** The most pals that are listed, sorted by the time of their next connection attempt (our choice: one screen). */
 const MAX_PALS = 20;
-/** From this time on we say how long a pal has been away. */
+/** A pal's absence is printed once it has lasted this long. */
 const LONG_SECONDS = 60 * 60;
-/** After this time a pal may have gone for good (our choice: as long as its node hears that we added it). */
+/**
+ * After this absence, the output suggests removing the pal (our choice: as long as a node announces that it added one).
+ */
 const GONE_SECONDS = 30 * 24 * 60 * 60;
 
-/** Puts a peer's name, if there is one, before its id or the start of that. */
+/** Labels a peer as `name (id)`, or by the id alone if it has no name. */
 type PeerLabeller = (peer: string, id: string) => string;
 
 export function statusLines({
@@ -74,7 +76,7 @@ function linkText(
   ].join(', ');
 }
 
-/** What friends get from here when they were never online together. */
+/** Summarises the encrypted messages that this node stores as a keeper. */
 export function keptText(kept: NonNullable<NodeStatus['kept']>): string {
   return `${bytes(kept.bytes)} of sealed messages for the groups of ${kept.friends} ${kept.friends === 1 ? 'friend' : 'friends'}`;
 }
@@ -87,14 +89,14 @@ function countsText(app: AppMetrics | undefined, called: PeerLabeller): string {
   return `${app.published} published, ${app.received} received, ${app.relayed} relayed${waiting.join('')}`;
 }
 
-/** Such as `3 bytes` or `1.2 MB`. */
+/** Formats a size, such as `3 bytes` or `1.2 MB`. */
 function bytes(count: number): string {
   const units = ['bytes', 'kB', 'MB', 'GB', 'TB'];
   const power = Math.min(Math.floor(Math.log10(Math.max(count, 1)) / 3), units.length - 1);
   return `${(count / 1_000 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
 }
 
-/** Those that are away, or for whom something comes next. */
+/** Lists the pals that have no direct link, or have a connection attempt scheduled. */
 function palLines(outlook: readonly PalOutlook[]): readonly string[] {
   const all = outlook.filter(({ link, next }) => link !== 'direct' || next !== undefined);
   const soonest = all.sort((a, b) => (a.next?.inSeconds ?? 0) - (b.next?.inSeconds ?? 0));
@@ -104,7 +106,7 @@ function palLines(outlook: readonly PalOutlook[]): readonly string[] {
   ];
 }
 
-/** Such as `Bob (f3a91b2c): next try in 40 s, because nobody answered twice`. */
+/** Formats one pal's state, such as `Bob (f3a91b2c): next try in 40 s, because nobody answered twice`. */
 export function palLine({ peer, name, link, forSeconds = 0, next }: PalOutlook): string {
   const id = peer.slice(0, 8);
   const isLong = link === 'none' && forSeconds >= LONG_SECONDS;
@@ -134,7 +136,7 @@ function nextText({ how, inSeconds, failures, why }: NonNullable<PalOutlook['nex
   }
 }
 
-/** Such as `40 s` or `3 days`. */
+/** Formats a duration, such as `40 s` or `3 days`. */
 function duration(seconds: number): string {
   const units = [
     ['day', 86_400],

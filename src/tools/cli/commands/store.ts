@@ -1,6 +1,6 @@
 /**
- * `hearsay store` and `hearsay seen`: look into a node's database, and move a seen-set to another machine. No other
- * command loads the store.
+ * `hearsay store` and `hearsay seen`: inspect a node's database, and export or import a seen-set. The store's code is
+ * loaded on demand.
  */
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
@@ -38,7 +38,7 @@ export function addStore(program: Command, terminal: Terminal): void {
   add('export', 'print the list as JSON, one id per line; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
       const { exportSeen } = await import('../../../store/seen/seen-transfer.ts');
-      // A pipeline waits for slow readers. There may be a million lines.
+      // `pipeline` applies backpressure from a slow reader. There may be a million lines.
       await pipeline(exportSeen(dir, topic), withNewlines, terminal.output, { end: false });
     },
   );
@@ -54,7 +54,7 @@ async function* withNewlines(entries: AsyncIterable<string>): AsyncGenerator<str
   for await (const entry of entries) yield `${entry}\n`;
 }
 
-/** Creates the reader only when it is iterated: readline loses lines that it reads before. */
+/** Creates the readline interface only on iteration, because it drops lines that it reads before then. */
 async function* linesOf({ input }: Terminal): AsyncGenerator<string> {
   for await (const text of createInterface({ input: textStream(input) })) {
     expectWholeLine(text);

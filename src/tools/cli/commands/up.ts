@@ -1,4 +1,4 @@
-/** The options of `hearsay up`. */
+/** Registers `hearsay up` and its options. The command itself is loaded on demand. */
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { dirOption, groupProtocolOption, jsonOption, parseNumber, parsePass, portOption } from '../arguments.ts';
@@ -8,7 +8,7 @@ import type { UpOptions } from '../up/options.ts';
 const AUDIENCES = ['anybody', 'pals', 'targets', 'mutuals'] as const;
 const RELAY_AUDIENCES = ['pals', 'anybody', 'nobody'] as const;
 
-/** Names from p2pgossip, the command that this one replaces. */
+/** Option names from p2pgossip, the command that `hearsay up` replaces. */
 interface Aliases {
   readonly connectTo?: readonly string[];
   readonly makeConnection?: readonly string[];

@@ -23,9 +23,9 @@ export interface UpOptions {
   readonly update?: true;
   readonly updateAll?: true;
   readonly hostAlias?: string;
-  /** Shows the node in a page, on this port or a free one. */
+  /** Serves the web page, on this port or else on the default one. */
   readonly web?: true | number;
-  /** What friends call its user. */
+  /** The user's display name. */
   readonly name?: string;
   readonly relay: 'pals' | 'anybody' | 'nobody';
   /** The former name of `relay`. */
@@ -51,12 +51,15 @@ export interface UpOptions {
   readonly json?: true;
 }
 
-/** The same as in topics that apps join. */
+/** The default of `hops`, the same as in `node.join`. */
 const FIRST_HOPS = 15;
-/** Shorter passwords can be found by trying (our choice: three words). */
+/** Shorter passwords can be guessed by brute force (our choice: three words). */
 const SAFE_PASSWORD_LENGTH = 12;
 
-/** Reads the files that the options name. @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
+/**
+ * Builds the node's options, and reads the files that the flags name.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
+ */
 export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOptions> {
   const { port, hostAlias, tlsCert, passwordFile, admin, groupProtocol } = given;
   const relay = given.carry ?? given.relay;
@@ -67,7 +70,7 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
   const password = text === undefined ? undefined : passwordOf(text);
   expect(password !== '', '--password-file', 'to contain a password', passwordFile);
   const ws = await wsOptions(given);
-  // Friends see a name in the page, so there should be one.
+  // The web page shows names, so `--web` falls back to the saved name or the system's.
   const called = given.name ?? (given.web === undefined ? undefined : await readName(dir));
   return {
     dir,
@@ -98,7 +101,7 @@ function expectNumbers({ period, web }: UpOptions): void {
   expect(typeof web !== 'number' || isPort(web), '--web', `to be a port from 0 to ${MAX_PORT}`, web);
 }
 
-/** What is not a node's default. */
+/** Builds the WebSocket transport's options; `undefined` if the defaults suffice. */
 async function wsOptions({
   tlsCert,
   tlsKey,
@@ -129,13 +132,13 @@ async function wsOptions({
   };
 }
 
-/** What makes a password unsafe, though it works. */
+/** Lists warnings about a password that works, but is weak, exposed or probably mistyped. */
 export async function passwordWarnings(
   path: string | undefined,
   password: string | undefined,
 ): Promise<readonly string[]> {
   if (path === undefined || password === undefined) return [];
-  // Windows has no modes.
+  // Windows has no Unix file modes.
   const isOpen = process.platform !== 'win32' && ((await stat(path)).mode & 0o077) !== 0;
   const isShort = password.length < SAFE_PASSWORD_LENGTH;
   const lines = password.split('\n').length;
@@ -162,7 +165,9 @@ export async function passwordWarnings(
   ];
 }
 
-/** `chosen` is what the user typed, and is saved. `first` adds the defaults. */
+/**
+ * Builds the gossip configs: `chosen` has the given flags, and overrides the saved config; `first` adds the defaults.
+ */
 export function configs(given: UpOptions): {
   readonly first: Partial<GossipConfig>;
   readonly chosen: Partial<GossipConfig>;
@@ -178,7 +183,7 @@ export function configs(given: UpOptions): {
   return { first: { ...first, ...chosen }, chosen };
 }
 
-/** Also accepts `host:port`, and a port of this machine. */
+/** Normalises a `--connect` value: an address, `host:port`, or a port on localhost. */
 export async function addressOf(text: string, scheme: 'ws' | 'wss'): Promise<string> {
   const plain = /^\d+$/.test(text) ? `${LOCAL}:${text}` : text;
   const address = /^(\[[^\]]+\]|[\w.-]+):\d+$/.test(plain) ? `${scheme}://${plain}` : plain;

@@ -1,4 +1,4 @@
-/** Small talk for nodes that have nothing to say. */
+/** Generates the random test messages of `hearsay up`. */
 import { randomInt } from 'node:crypto';
 
 const WHO = [

@@ -4,18 +4,18 @@ import type { NodeEvent } from '../../../network/peers/events.ts';
 import { note, print, printable, styled } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 
-/** Different warnings that are remembered, to print each only once. Later ones are not printed. */
+/** Distinct warnings retained for deduplication. Beyond this number, new ones are not printed. */
 const MAX_WARNINGS = 1_000;
 
 export class UpReport {
-  /** Set once the node runs. */
+  /** Looks up a peer's display name. Set once the node runs. */
   nameOf: (peer: string) => string | undefined = () => undefined;
   readonly #terminal: Terminal;
   readonly #json: true | undefined;
-  /** The addresses of `--connect`, as the node writes them. */
+  /** The addresses of `--connect`, in the node's normalised form. */
   readonly #connectTo: ReadonlySet<string>;
   readonly #warnings = new Set<string>();
-  /** Lines that wait until the start has been reported. */
+  /** Output that is buffered until the start has been reported; `undefined` afterwards. */
   #waiting: (() => void)[] | undefined = [];
 
   constructor(terminal: Terminal, json: true | undefined, connectTo: readonly string[]) {
@@ -24,7 +24,7 @@ export class UpReport {
     this.#connectTo = new Set(connectTo);
   }
 
-  /** @param isBrief whoever uses the page needs neither ids nor addresses */
+  /** @param isBrief omits the id and addresses, which a user of the web page does not need */
   started(
     { id, addresses }: Pick<HearsayNode, 'id' | 'addresses'>,
     dir: string,
@@ -42,7 +42,7 @@ export class UpReport {
     if (isBrief) note(this.#terminal, `${saving.replace(/\.$/, '')}. Ctrl-C ends it.`);
   }
 
-  /** The address has the key, so it goes to the terminal alone. */
+  /** Prints the page's URL. It contains the access key, so it must not go to a log. */
   page(url: string): void {
     this.#print({ type: 'page', url }, `Open ${styled(this.#terminal.output, 'bold', url)}`);
   }
@@ -113,7 +113,7 @@ export class UpReport {
     return name === undefined ? short(peer) : `${name} (${short(peer)})`;
   }
 
-  /** On standard error, unless it is JSON. */
+  /** Reports an event on standard error or, with `--json`, on standard output. */
   #note(event: object, text: string): void {
     if (this.#json === true) this.#print(event, '');
     else this.#write(() => note(this.#terminal, text));

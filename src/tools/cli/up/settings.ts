@@ -1,4 +1,6 @@
-/** The parameters of a running `hearsay up` that its user and its admins can change. They last until it ends. */
+/**
+ * An agent with the settings of a running `hearsay up`, which its user and its admins can change. They are not saved.
+ */
 import { fact, leave, refuse, rest, wait, watch } from '../../../base/agent.ts';
 import type { Agent, Effect } from '../../../base/agent.ts';
 import { expect } from '../../../base/errors.ts';
@@ -11,30 +13,33 @@ import { CONFIG_PATH } from '../../../node/topics/admin-config.ts';
 export interface UpSettings {
   /** Seconds between random messages, 0 for none. */
   readonly period: number;
-  /** As `--update`; `all`: as `--update-all`. */
+  /** `true` acts as `--update`, and `all` as `--update-all`. */
   readonly update: boolean | 'all';
   /** Addresses to keep links to, besides those of `--connect`. */
   readonly connect: readonly string[];
 }
 
-/** A day. Node's timers end after 24. */
+/** The longest period: one day. Node's timers overflow after 24 days. */
 export const MAX_PERIOD_S = 86_400;
-/** Our choice: more than anybody types. */
+/** The most addresses in `connect` (our choice: more than anybody types). */
 const MAX_ADDRESSES = 32;
 
 /** Peer exchange for `--update-all`. */
 export interface PeerLists {
   linked(): readonly PeerId[];
-  /** The address records that anybody may learn from us. */
+  /** The address records that any peer may learn from this node. */
   shared(): readonly Uint8Array[];
   received(record: Uint8Array): void;
 }
 
 const PEERS_PATH = '/peers';
-/** Between two rounds of questions, in ms: p2pgossip's default period. */
+/** The interval of peer exchange: p2pgossip's default period. */
 const POLL_MS = 5_000;
 
-/** Takes the same poke and watch as the agent of a topic. @param apply throws if it cannot, and then changes nothing */
+/**
+ * The agent accepts the same config poke and watch as a topic's agent.
+ * @param apply applies new settings, or throws and changes nothing
+ */
 export function settingsAgent(first: UpSettings, apply: (next: UpSettings) => Promise<void>, peers: PeerLists): Agent {
   let settings = first;
   const askIn = (ms: number): Effect => (settings.update === 'all' ? wait(PEERS_PATH, ms) : rest(PEERS_PATH));

@@ -32,7 +32,7 @@ import { UpReport } from './report.ts';
 import { settingsAgent } from './settings.ts';
 import type { PeerLists, UpSettings } from './settings.ts';
 
-/** The same as in p2pgossip. */
+/** Seconds between random messages, as in p2pgossip. */
 const DEFAULT_PERIOD_S = 5;
 /**
  * How long the first line of standard input waits for a listener. Our choice: enough for a dial, a redial and a
@@ -41,8 +41,8 @@ const DEFAULT_PERIOD_S = 5;
 const FIRST_LISTENER_MS = 10_000;
 
 /**
- * Runs until a signal or, with `--stdin`, until standard input ends. If a node with a page runs there already, `--web`
- * opens that and ends.
+ * Runs until a signal or, with `--stdin`, until standard input ends. If a node with a web page already runs in the
+ * directory, `--web` opens that page and returns.
  * @returns whether every message was sent
  * @throws HearsayError as `createNode` does
  */
@@ -71,7 +71,7 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
   }
 }
 
-/** @returns whether the node that runs there has a page */
+/** Opens the web page of the node that is running in `dir`. @returns whether that node has one */
 async function openRunning(dir: string, { json }: UpOptions, terminal: Terminal): Promise<boolean> {
   const page = (await ask(dir, { do: 'page' }).catch(() => null)) as PageAddress | null;
   if (page === null) return false;
@@ -112,13 +112,13 @@ class UpSession {
     this.#report.nameOf = (peer) => friendName(node.pals, peer);
     node.events$.subscribe((event) => {
       this.#report.event(event);
-      // Pals hear each other, whichever neighbours the topic gives them.
+      // Make bootstrap peers pals, so that they get messages whichever neighbours the overlay picks.
       if (event.type === 'bootstrapped')
         node.pals.meet(event.peer, [CONNECT_LIST]).catch((error: Error) => this.#report.warn(error.message));
     });
     const { web, dir, verbose, json } = this.#given;
     const isBrief = web !== undefined && this.#terminal.output.isTTY === true && verbose !== true && json !== true;
-    // Loaded before the app runs, because its first messages come at once.
+    // Load the page's code before the app runs, because the app's first messages arrive at once.
     const pages = web === undefined ? undefined : await import('../../web/server/show-page.ts');
     const app = await this.#runTopic();
     const page = pages?.showPage(node, { app, practise: true, ...(web !== true && { port: web }) });
@@ -150,7 +150,7 @@ class UpSession {
       this.#sentAll &&= this.#given.stdin !== true;
       this.#report.undelivered(peer, count);
     });
-    // The log of a server is no place for messages.
+    // A daemon's log must not contain messages.
     if (this.#given.daemon !== true)
       app.received$.subscribe((heard) => {
         const text = textOf(heard);
@@ -171,7 +171,7 @@ class UpSession {
     const apply = async (next: UpSettings): Promise<void> => {
       const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
       const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
-      // The new ones first, so that a link in both lists stays.
+      // Add the new addresses before dropping the previous ones, so that a link in both lists stays up.
       const before = disconnect;
       disconnect = this.#dialling.contact(addresses);
       before();
@@ -190,7 +190,10 @@ class UpSession {
     if (stdin === true) this.#terminal.input.destroy();
   }
 
-  /** Only a node that tells anybody names peers: those in its topic, without the user's friends. */
+  /**
+   * Shares peers only if `tell` is `anybody`, and only peers of the topic. Pals are hidden, unless `--connect` added
+   * them.
+   */
   #peerLists(app: GossipApp<TopicMarks>): PeerLists {
     const [node, dialling] = [this.#node, this.#dialling];
     let isPublic = false;
@@ -235,7 +238,7 @@ class UpSession {
     }
   }
 
-  /** The node may end with its input before anybody listens, so the first line waits a little. */
+  /** Delays the first line until a peer subscribes, because the node may end with its input before one does. */
   async #waitForListener(): Promise<void> {
     const late$ = timer(FIRST_LISTENER_MS).pipe(
       tap(() => this.#report.warn('Nobody is listening yet. Your first messages may be lost.')),
@@ -244,7 +247,7 @@ class UpSession {
   }
 }
 
-/** The cause of a failed handler says more than the failure. */
+/** Formats an error. For a failed handler, it uses the cause, which is more specific. */
 function reasonOf(error: unknown): string {
   const inner = error instanceof HearsayError && error.cause instanceof HearsayError ? error.cause : error;
   if (inner instanceof HearsayError) return `${inner.message} (${inner.code})`;

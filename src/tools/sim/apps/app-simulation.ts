@@ -1,4 +1,4 @@
-/** People who run an app, each on a real node. Only time, dice and links are simulated. */
+/** Implements `simulateApp`: one real node for each person. Only time, randomness and links are simulated. */
 import { MemoryLevel } from 'memory-level';
 import { expectMethods } from '../../../base/argument-checks.ts';
 import { expect } from '../../../base/errors.ts';
@@ -17,7 +17,7 @@ import type { SimulateAppOptions, Simulation } from './simulation.ts';
 import { VirtualTime } from './virtual-time.ts';
 import { SimulatedLinks, LinkNetwork } from './simulated-links.ts';
 
-/** By then all friends are linked, and hear each other. */
+/** The warm-up time, after which all pals are linked and subscribed to each other. */
 const SETTLED_MS = 10_000;
 const SECRET_BYTES = 32;
 
@@ -123,7 +123,7 @@ export class AppSimulation<App extends MessageSource> implements Simulation<App>
     if (!('received$' in app)) return;
     const { id } = this.#people[person]!.node;
     app.events$.subscribe(({ name, peer, error }) => {
-      // Whoever pokes an app gets its errors.
+      // A local poke reports its failure to the caller, so only failures caused by peers are recorded.
       if (name === 'failed' && peer !== id) this.#failure ??= error;
     });
   }

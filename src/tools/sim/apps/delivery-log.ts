@@ -1,9 +1,9 @@
-/** Notes who hears which message, and when. */
+/** Records which person receives which message, and when, for `Simulation.heard`. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Observable } from 'rxjs';
 import type { AgentEvent } from '../../../base/agent.ts';
 
-/** Where a person's messages arrive: an app under `withGossip`, or a group. */
+/** The source of a person's messages: an app under `withGossip`, or a group. */
 export type MessageSource =
   | {
       readonly published$: Observable<ObservedMessage>;
@@ -25,18 +25,18 @@ export interface ObservedMessage {
 }
 
 export interface MessageDelivery {
-  /** From 0. */
+  /** The receiver's index, from 0. */
   readonly person: number;
-  /** Since its author sent it, in ms. */
+  /** The delay since the author sent the message, in ms. */
   readonly afterMs: number;
-  /** How many links its first copy took. In a group it is `undefined`: members get messages from whoever has them. */
+  /** The number of links that the first copy crossed. `undefined` in a group, where any member may supply a message. */
   readonly hops: number | undefined;
 }
 
 interface TrackedMessage {
   readonly data: unknown;
   readonly atMs: number;
-  /** Left at the author's friends. */
+  /** The hops that the message has left when it reaches the author's friends. */
   readonly hops: number | undefined;
   readonly deliveries: MessageDelivery[];
 }
@@ -60,7 +60,7 @@ export class DeliveryLog {
     }
   }
 
-  /** In order of time. */
+  /** Lists the deliveries of the matching messages, by increasing delay. */
   of(message: unknown): readonly MessageDelivery[] {
     const isMeant =
       typeof message === 'function'
@@ -71,8 +71,8 @@ export class DeliveryLog {
   }
 
   /**
-   * Each message counts from its first notice: a proxy publishes it again, and an answer to a new subscriber was never
-   * published.
+   * Tracks a message from its first sighting. A proxy publishes it a second time, and an answer to a new subscriber is
+   * never published.
    */
   #sent(id: string, data: unknown, hops?: number): TrackedMessage {
     const tracked = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, deliveries: [] };

@@ -1,4 +1,4 @@
-/** `simulateApp`: runs a user's own app for many people, and says who heard what. */
+/** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/testing-your-app.md. */
 import { expectObject } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom } from '../../../base/random.ts';
@@ -17,13 +17,13 @@ const MAX_PEOPLE = 10_000;
 /**
  * Runs your app for many people on a virtual clock. Their nodes are real ones, with a database in memory and without
  * encryption between them. It needs the package `memory-level`.
- * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_NOT_SUPPORTED` without that package, and what your `run` throws
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_NOT_SUPPORTED` without that package, and any error of your `run`
  * @example
- * await using town = await simulateApp({ people: 1_000, run: (node) => node.run('notes', notes) });
- * town.away(0.5);
- * await town.apps[0]?.poke('write', 'hello');
- * await town.pass(60_000);
- * console.log(town.heard('hello').length);
+ * await using simulation = await simulateApp({ people: 1_000, run: (node) => node.run('notes', notes) });
+ * simulation.away(0.5);
+ * await simulation.apps[0]?.poke('write', 'hello');
+ * await simulation.pass(60_000);
+ * console.log(simulation.heard('hello').length);
  */
 export async function simulateApp<App extends MessageSource>(
   options: SimulateAppOptions<App>,
@@ -42,7 +42,7 @@ export async function simulateApp<App extends MessageSource>(
       cause,
     });
   });
-  // Only now, so that the scenarios load no node.
+  // Loaded on demand, so that the scenarios of `simulate` do not load the node's code.
   const { AppSimulation } = await import('./app-simulation.ts');
   const simulation = new AppSimulation<App>(random);
   try {

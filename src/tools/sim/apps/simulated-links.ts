@@ -1,6 +1,6 @@
 /**
- * What replaces the links between nodes: each message takes its time, and arrives in order. There is no cryptography,
- * and no limit to what a line can carry. Shell.
+ * Simulated links that replace a node's transport: FIFO, with a fixed latency per pair, no cryptography and unlimited
+ * bandwidth. I/O adapter.
  */
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -16,16 +16,16 @@ import type { Connection, Listening } from '../../../transport/transport.ts';
 import type { Latency } from '../gossip/latencies.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** A socket and our handshake take two round trips. */
+/** One-way trips to set up a link: a socket and the handshake take two round trips. */
 const HANDSHAKE_TRIPS = 4;
-/** Until a peer that vanished is missed: a heartbeat of silence, then a ping without an answer. */
+/** The time to detect a vanished peer: one heartbeat interval of silence, then one for an unanswered ping. */
 const SILENCE_MS = 2 * DEFAULT_NODE_LIMITS.heartbeatMs;
 
 export class LinkNetwork {
   readonly time: VirtualTime;
   readonly latency: Latency;
   readonly ends: Map<PeerId, SimulatedLinks> = new Map();
-  /** Those that listen. */
+  /** The listening nodes, by address. */
   readonly byAddress: Map<string, SimulatedLinks> = new Map();
   readonly traffic: { messages: number; bytes: number } = { messages: 0, bytes: 0 };
   /** Whether a partition keeps two people from dialling each other. */
@@ -36,13 +36,13 @@ export class LinkNetwork {
     this.latency = latency;
   }
 
-  /** Whom a peer id or an address stands for. */
+  /** Resolves a peer id or an address to a node's links. */
   find(target: string): SimulatedLinks | undefined {
     return isPeerId(target) ? this.ends.get(target) : this.byAddress.get(parseAddress(target).url);
   }
 }
 
-/** One end of a link. Both ends have the same wire. */
+/** One end of a link. Both ends share one `wire` token, which tells this link from earlier ones between the pair. */
 interface LinkEnd {
   readonly other: SimulatedLinks;
   readonly wire: object;
@@ -56,9 +56,9 @@ export class SimulatedLinks implements AnyLinks {
   readonly #person: number;
   readonly #options: LinksOptions;
   readonly #up = new Map<PeerId, LinkEnd>();
-  /** Over all links. */
+  /** This node's totals over all its links. */
   readonly traffic = { sentBytes: 0, receivedBytes: 0 };
-  /** Where it listens. */
+  /** This node's listen address. */
   #address: string | undefined;
   isAway = false;
   #isClosed = false;
@@ -77,17 +77,17 @@ export class SimulatedLinks implements AnyLinks {
     return Promise.resolve(address);
   }
 
-  /** Nobody needs a door where everybody can be dialled. */
+  /** Relay reservations are unsupported, since every simulated node can be dialled. */
   openDoor(address: string): Promise<Listening> {
     return Promise.reject(unreachable(address));
   }
 
-  /** Nobody looks around in a network that is simulated. */
+  /** Listening for nearby peers is unsupported, since the simulation has no local network. */
   openGate(address: string): Promise<Listening> {
     return this.openDoor(address);
   }
 
-  /** All links are direct here. */
+  /** Refuses a hole-punched connection, since all simulated links are direct already. */
   add(_peer: PeerId, socket: Connection): void {
     socket.terminate();
   }
@@ -98,7 +98,7 @@ export class SimulatedLinks implements AnyLinks {
     return other.id;
   }
 
-  /** Everybody knows all addresses. */
+  /** Dials the target at once: the simulation knows every address. */
   async search(target: string): Promise<SearchResult> {
     const other = this.#network.find(target);
     const isUp = other !== undefined && other !== this && (await this.#dial(other));
@@ -109,7 +109,7 @@ export class SimulatedLinks implements AnyLinks {
     return this.#send(peer, [message, rest], undefined);
   }
 
-  /** A parcel arrives in one piece. */
+  /** A bulk transfer arrives as one message. */
   sendParcel(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
     return this.#send(peer, parts, label.slice());
   }
@@ -117,7 +117,7 @@ export class SimulatedLinks implements AnyLinks {
   #send(peer: PeerId, parts: readonly Uint8Array[], label: Uint8Array | undefined): boolean {
     const end = this.#up.get(peer);
     if (end === undefined) return false;
-    // The sender may use its bytes again.
+    // Copy the parts, because the sender may reuse its buffers.
     const bytes = Buffer.concat(parts);
     const { traffic } = this.#network;
     traffic.messages += 1;
@@ -178,15 +178,15 @@ export class SimulatedLinks implements AnyLinks {
     return Promise.resolve();
   }
 
-  /** Vanishes without a word. What is on its way to here is lost. */
+  /** Goes offline without notifying any peer. Inbound frames in flight are lost. */
   leave(): void {
     this.isAway = true;
     for (const peer of this.peers()) this.breakLink(peer);
   }
 
   /**
-   * Breaks one link. The frames on their way to here are lost, and so are those that the peer sends until it notices.
-   * @param silenceMs until it does
+   * Breaks one link. Inbound frames in flight are lost, and so are those that the peer sends until it notices.
+   * @param silenceMs the time until the peer notices
    */
   breakLink(peer: PeerId, silenceMs: number = SILENCE_MS): void {
     const end = this.#up.get(peer);
@@ -195,7 +195,7 @@ export class SimulatedLinks implements AnyLinks {
     this.#network.time.after(silenceMs, this.#person, () => end.other.#loseWire(this.id, end.wire, LOST));
   }
 
-  /** Is there again, and dials its friends, as a computer does that wakes up. */
+  /** Comes back online, and makes the node redial its pals as after waking from sleep. */
   comeBack(): void {
     this.isAway = false;
     this.#options.events.onWoken();
@@ -213,7 +213,7 @@ export class SimulatedLinks implements AnyLinks {
     );
   }
 
-  /** Resolves with whether there is a link now. */
+  /** Resolves with whether the link is up after the handshake. */
   #dial(other: SimulatedLinks): Promise<boolean> {
     if (this.isUp(other.id)) return Promise.resolve(true);
     return new Promise((resolve) => this.#later(other, HANDSHAKE_TRIPS, () => resolve(this.#establish(other))));
@@ -222,7 +222,7 @@ export class SimulatedLinks implements AnyLinks {
   #establish(other: SimulatedLinks): boolean {
     if (this.isUp(other.id)) return true;
     if (!this.#isOnline || !other.#isOnline || this.#network.isCut(this.#person, other.#person)) return false;
-    // It may not have missed us yet.
+    // The peer may not have noticed yet that the previous link broke.
     other.#loseWire(this.id, other.#up.get(this.id)?.wire, LOST);
     const wire = {};
     this.#linkUp({ other, wire, isDialled: true, traffic: { sentBytes: 0, receivedBytes: 0 } });

@@ -1,4 +1,4 @@
-/** The types of `simulateApp`. */
+/** The public types of `simulateApp`. */
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { FriendGraph, GraphName } from '../gossip/graphs.ts';
 import type { MessageSource, MessageDelivery } from './delivery-log.ts';
@@ -7,25 +7,25 @@ export interface SimulateAppOptions<App extends MessageSource> {
   /**
    * Starts your app on one person's node, and returns what `node.run`, `node.group` or `node.accept` gave you.
    * Each person starts when the one before is ready. Time passes while you wait.
-   * @param person from 0
+   * @param person the person's index, from 0
    */
   readonly run: (node: HearsayNode, person: number) => App | Promise<App>;
-  /** 3 to 10,000. @defaultValue 100 */
+  /** The number of people, 3 to 10,000. @defaultValue 100 */
   readonly people?: number;
   /** How many friends each person has, an even number. @defaultValue 8, or as many as there are people for */
   readonly friends?: number;
   /**
-   * Who is friends with whom: a kind of random graph, or your own. With your own, `people` and `friends` do not count.
+   * The friend graph: a kind of random graph, or your own. With your own, `people` and `friends` are ignored.
    * @defaultValue small-world
    */
   readonly graph?: Exclude<GraphName, 'overlay'> | FriendGraph;
-  /** 0 to 2^32 - 1. The same seed gives the same run. @defaultValue 1 */
+  /** The random seed, 0 to 2^32 - 1. The same seed gives the same run. @defaultValue 1 */
   readonly seed?: number;
 }
 
-/** People who run your app, each on a real node. Time stands still unless you let it pass. */
+/** A running simulation of your app, with one real node for each person. Virtual time passes only when you let it. */
 export interface Simulation<App extends MessageSource> extends AsyncDisposable {
-  /** What your `run` returned for each person. */
+  /** The result of your `run` for each person. */
   readonly apps: readonly App[];
   /**
    * Lets time pass: timers fire, and messages arrive.
@@ -38,19 +38,20 @@ export interface Simulation<App extends MessageSource> extends AsyncDisposable {
    */
   until<T>(promise: Promise<T>): Promise<T>;
   /**
-   * Takes people offline without a goodbye. Their apps run on, and what they write waits for their return.
-   * @param who a share of all people, picked at random, or a list
-   * @returns who is away now
+   * Takes people offline without notifying their peers. Their apps keep running, and their messages wait for their
+   * return.
+   * @param who a share of all people, picked at random, or a list of indexes
+   * @returns the indexes of all people who are offline now
    */
   away(who: number | readonly number[]): readonly number[];
-  /** Brings everyone back. */
+  /** Brings everyone back online. */
   back(): void;
   /**
-   * Who got a message from others, in the order of time. Its author is not among them.
-   * @param message the data of the message, or a function that says whether these are the data
+   * Lists the deliveries of a message, by increasing delay. Its author is not among the receivers.
+   * @param message the message's data, or a predicate on the data
    */
   heard(message: unknown): readonly MessageDelivery[];
-  /** What all nodes have sent so far, as it is before encryption. */
+  /** The traffic that all nodes have sent so far, without the overhead of encryption. */
   readonly traffic: { readonly messages: number; readonly bytes: number };
   /** Stops all nodes. `await using` does, too. */
   close(): Promise<void>;

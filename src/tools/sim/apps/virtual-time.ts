@@ -1,26 +1,26 @@
 /**
- * Time for real nodes: it jumps to the next event as soon as everybody has done their work. Shell. Nodes only meet
- * through events that were planned before, so the order in which they work at one moment does not matter.
+ * A virtual clock for real nodes. It jumps to the next event as soon as all nodes are idle. Nodes interact only through
+ * events that were scheduled earlier, so the order in which they work at one instant does not matter. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { Heap } from '../heap.ts';
 
-/** The first of January 2026. */
+/** The virtual start time: 2026-01-01T00:00Z. */
 const START_MS = 1_767_225_600_000;
-/** How long {@link VirtualTime.until} waits (our choice: the longest wait before a node dials a friend again). */
+/** How long {@link VirtualTime.until} waits (our choice: the longest back-off before a node redials a pal). */
 const UNTIL_TIMEOUT_MS = 600_000;
 
 interface ScheduledEvent {
   readonly atMs: number;
-  /** Whose event this is. */
+  /** The index of the node that scheduled the event. It breaks ties deterministically. */
   readonly owner: number;
   run: (() => void) | undefined;
 }
 
 export class VirtualTime {
   readonly #queue = new Heap<ScheduledEvent>();
-  /** What was planned at this moment. */
+  /** Events scheduled at the current instant, which `#advance` sorts into the queue. */
   #new: ScheduledEvent[] = [];
   #nowMs = 0;
   readonly #idle: () => Promise<void>;
@@ -30,12 +30,12 @@ export class VirtualTime {
     this.#idle = untilIdle;
   }
 
-  /** Since the start. */
+  /** Virtual time since the start. */
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Plans an event. @returns cancels it */
+  /** Schedules an event. @returns a function that cancels it */
   after(delayMs: number, owner: number, run: () => void): () => void {
     const event: ScheduledEvent = { atMs: this.#nowMs + Math.max(0, Math.ceil(delayMs)), owner, run };
     this.#new.push(event);
@@ -73,13 +73,13 @@ export class VirtualTime {
     });
   }
 
-  /** Goes to the next moment at which something happens. @returns whether there is one by `untilMs` */
+  /** Runs the events of the next instant that has any. @returns whether there was one by `untilMs` */
   #advance(untilMs: number): boolean {
-    // Those of one person are in order already.
+    // The sort is stable, so each node's events keep their order.
     for (const event of this.#new.sort((a, b) => a.owner - b.owner)) this.#queue.push(event.atMs, event);
     this.#new = [];
     let hasRun = false;
-    // A moment whose events were all cancelled needs no wait for the nodes.
+    // Skip instants whose events were all cancelled, without waiting for the nodes.
     while (!hasRun && this.#queue.nextMs <= untilMs) {
       const { nextMs } = this.#queue;
       this.#nowMs = Math.max(this.#nowMs, nextMs);
@@ -93,12 +93,12 @@ export class VirtualTime {
   }
 }
 
-/** Simulations that wait for a turn now. */
+/** The number of simulations that are waiting in {@link idle}. */
 let waiting = 0;
 
 /**
- * Nodes work in turns of the event loop, and in promises that settle before the next turn. So they are done when the
- * only turns due are ours.
+ * Resolves when all nodes are idle. Nodes work in immediates and microtasks, so they are idle once the only pending
+ * immediates are those of this function.
  */
 async function idle(): Promise<void> {
   waiting += 1;

@@ -1,6 +1,6 @@
 /**
- * Guesses the author of a rumor from what spies among the people saw, and measures how good the guesses are. Pure.
- * Recall and precision are those of Fanti et al. 2018 (Dandelion++).
+ * First-spy estimators, which guess a rumor's author from the observations of spies. Recall and precision are defined
+ * as in Fanti et al. 2018 (Dandelion++). Sans-I/O.
  */
 import type { Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../nodes.ts';
@@ -9,7 +9,7 @@ import type { SimulatedRumor } from './simulated-rumor.ts';
 
 export interface Adversary {
   readonly spies: ReadonlySet<NodeIndex>;
-  /** Everybody's links, which the adversary knows. */
+  /** The whole topology, which the adversary knows. */
   readonly links: FriendGraph;
   /**
    * Whether authors never publish their own rumors first. If so, the friends of the publisher are suspects, not the
@@ -21,16 +21,14 @@ export interface Adversary {
 export interface Quality {
   /** Share of the rumors whose origin was guessed. */
   readonly recall: number;
-  /**
-   * Mean over the rumors. A wrong guess counts 0, a right one 1 / the number of rumors for which that node was guessed.
-   */
+  /** The mean over all rumors of 0 for a wrong guess, and 1/n for a right guess of a node that was guessed n times. */
   readonly precision: number;
 }
 
 /**
- * The strongest estimator. If a spy was on the stem, it suspects the node before the first one. Otherwise it suspects
- * the publisher or its friends: hop counts and known links give the publisher away. All suspects are equally likely. A
- * rumor that was never published has none.
+ * The strongest estimator. If a spy was on the stem, it suspects the first spy's predecessor. Otherwise it suspects the
+ * publisher or its friends, because hop counts and the topology reveal the publisher. All suspects are equally likely.
+ * A rumor that was never published has none.
  */
 export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversary): readonly NodeIndex[] {
   const spied = rumor.stem.find(({ to }) => spies.has(to));
@@ -40,12 +38,12 @@ export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversa
   return stems ? (links[publisher] ?? []) : [publisher];
 }
 
-/** The same, but spies never suspect each other. */
+/** Like {@link suspects}, but excludes the spies themselves. */
 export function honestSuspects(rumor: SimulatedRumor, adversary: Adversary): readonly NodeIndex[] {
   return suspects(rumor, adversary).filter((node) => !adversary.spies.has(node));
 }
 
-/** By time alone: the node from which a spy first got it. */
+/** The timing estimator: suspects the node from which a spy first received the rumor. */
 export function firstSuspect({ firstSpied }: SimulatedRumor): readonly NodeIndex[] {
   return firstSpied === undefined ? [] : [firstSpied.from];
 }
@@ -76,7 +74,7 @@ export function qualityOf(
   return { recall: right / rumors.length, precision: precise / rumors.length };
 }
 
-/** Of the rumors with a spy on their stem: the share that the first spy got from the origin itself. */
+/** Among the rumors with a spy on their stem, the share that the first spy received from the origin itself. */
 export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: ReadonlySet<NodeIndex>): number {
   const steps = rumors.flatMap(({ origin, stem }) =>
     stem
@@ -102,7 +100,7 @@ export function mostSuspected(
     for (const node of all) votes.set(node, (votes.get(node) ?? 0) + 1 / all.length);
   }
   const most = Math.max(...votes.values());
-  // Three thirds may not add up to exactly one.
+  // Compare with a tolerance, because the votes are floating-point sums.
   return oneOf(
     [...votes].filter(([, sum]) => sum > most - 1e-9).map(([node]) => node),
     random,

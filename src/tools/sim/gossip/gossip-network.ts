@@ -1,6 +1,6 @@
 /**
- * A world of people on a virtual clock. Everybody runs the package's own cores or, for comparison, the reference's.
- * Pure. Links have latencies, and fail only when one of the two leaves.
+ * A network of gossip nodes on a virtual clock. All run hearsay's cores or, for comparison, Urbit's rules. Links have
+ * latencies, and fail only when one end goes offline. Sans-I/O.
  */
 import { assert } from '../../../base/errors.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
@@ -22,17 +22,20 @@ export interface GossipNetworkOptions {
   readonly latency: Latency;
   readonly random: Random;
   readonly config: (node: NodeIndex) => GossipConfig;
-  /** Behave like the others, but note where they first heard of a rumor. @defaultValue none */
+  /** Nodes that follow the protocol, but record where a rumor first came from. @defaultValue none */
   readonly spies?: ReadonlySet<NodeIndex>;
-  /** Behave like the others, but drop rumors that are passed to them. @defaultValue none */
+  /** Nodes that accept a rumor as its proxy, and then drop it. @defaultValue none */
   readonly blackHoles?: ReadonlySet<NodeIndex>;
   /** Called for each frame between two nodes. @defaultValue nothing happens */
   readonly onFrame?: (from: NodeIndex, to: NodeIndex, bytes: number) => void;
-  /** Everybody follows the rules of reference.ts. @defaultValue false */
+  /** Whether all nodes follow Urbit's rules (urbit-reference.ts). @defaultValue false */
   readonly isReference?: boolean;
 }
 
-/** By then all watches are open. The longest of a million latencies is near 700 ms, and a watch takes two. */
+/**
+ * The warm-up time, after which all watches are open. The longest of a million latencies is near 700 ms, and a watch
+ * takes two.
+ */
 const SETTLED_MS = 10_000;
 
 export class GossipNetwork implements GossipEnvironment {
@@ -40,7 +43,7 @@ export class GossipNetwork implements GossipEnvironment {
   readonly spies: ReadonlySet<NodeIndex>;
   readonly blackHoles: ReadonlySet<NodeIndex>;
   readonly onFrame: Required<GossipNetworkOptions>['onFrame'];
-  /** Rumors that an agent got twice. Must stay 0. */
+  /** The number of duplicate deliveries to agents. It must stay 0. */
   repeats = 0;
   readonly #latency: Latency;
   readonly #nodes: readonly GossipNode[];
@@ -49,7 +52,7 @@ export class GossipNetwork implements GossipEnvironment {
   readonly #queue = new DiscreteEventQueue();
   #published = 0;
 
-  /** Starts everybody, and waits until all watches are open. */
+  /** Starts all nodes, and runs until all watches are open. */
   constructor({
     targets,
     neighbors = [],
@@ -113,7 +116,7 @@ export class GossipNetwork implements GossipEnvironment {
     return rumor;
   }
 
-  /** All links of a node go down, until it is back. */
+  /** Takes a node offline: all its links are down until `comeBack`. */
   leave(node: NodeIndex): void {
     const person = this.#node(node);
     person.isAway = true;
@@ -135,12 +138,12 @@ export class GossipNetwork implements GossipEnvironment {
     this.#queue.runUntil(this.nowMs + ms);
   }
 
-  /** Drops all rumors so far. None may still be on its way. */
+  /** Frees all rumors so far. None may still be in flight. */
   forget(): void {
     this.#rumors.clear();
   }
 
-  // For people.
+  // The methods that simulated nodes call.
 
   after(ms: number, happen: () => void): void {
     this.#queue.add(this.nowMs + ms, happen);

@@ -1,6 +1,6 @@
 /**
- * A person in a simulated world, with the gossip core and the exchange of a real node. Pure.
- * Stands in for wrapper, host and pals. The journal takes everything at once.
+ * A simulated node with the real gossip core and exchange. It stands in for the wrapper, the host and the pals agent,
+ * and its journal commits instantly. Sans-I/O.
  */
 import { Exchange } from '../../../runtime/exchange/exchange.ts';
 import type { ExchangeIo, RelayTerms } from '../../../runtime/exchange/exchange.ts';
@@ -24,38 +24,36 @@ export interface GossipEnvironment {
   readonly nowMs: number;
   readonly spies: ReadonlySet<NodeIndex>;
   readonly blackHoles: ReadonlySet<NodeIndex>;
-  /** Rumors that an agent got twice. */
+  /** The number of duplicate deliveries to agents. */
   repeats: number;
   at(peer: string): GossipNode;
   rumor(id: RumorId): SimulatedRumor;
   rumorAt(bytes: Uint8Array, idAt: number): SimulatedRumor;
   after(ms: number, happen: () => void): void;
-  /**
-   * Has something happen once it got from one to the other. It is lost when one of them is away, or leaves meanwhile.
-   */
+  /** Runs `arrive` after the link's latency, unless either node is offline or goes offline meanwhile. */
   send(from: GossipNode, to: GossipNode, arrive: () => void): void;
   onFrame(from: NodeIndex, to: NodeIndex, bytes: number): void;
-  /** Something happens to a person: part of the trace. */
+  /** Adds a node's event to the trace hash. */
   note(person: GossipNode, what: string): void;
 }
 
-/** A rumor as a node read it. */
+/** A rumor as the exchange has read it from a frame. */
 interface ParsedRumor extends RelayTerms {
   readonly rumor: SimulatedRumor;
   readonly hops: number;
 }
 
 const VALID = { type: 'valid' } as const;
-/** The body of all rumors: just large enough that a missed one is offered first. */
+/** The body of every rumor: just large enough that the exchange offers a missed rumor before sending it. */
 const BODY = new Uint8Array(40);
-/** More rumors than are on their way at once, or said while a node is away. All of them stay in RAM. */
+/** The exchange's log holds more rumors than are in flight at once, or published during an absence, all in RAM. */
 const LOG = {
   maxRumors: 256,
   maxBytes: Infinity,
   offerFromBytes: DEFAULT_NODE_LIMITS.offerFromBytes,
   maxAnswerBytes: Infinity,
 };
-/** No secret: nobody here makes up ids. */
+/** A fixed hash key, since no simulated node forges ids. */
 const HASH_KEY = [0x9e3779b1, 1] as const;
 
 const reader = new RumorFrameReader();
@@ -64,7 +62,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   readonly index: NodeIndex;
   readonly peer: PeerId;
   readonly config: GossipConfig;
-  /** People who listen to this one, and people it listens to, also while a link is down. */
+  /** The nodes that subscribe to this one. `sources` is the reverse. Both outlast a link's failure. */
   readonly subscribers: Set<GossipNode> = new Set();
   readonly sources: Set<GossipNode> = new Set();
   isAway = false;
@@ -73,7 +71,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   readonly #core: GossipCore<SimulatedRumor> | UrbitReference;
   readonly #exchange: Exchange<ParsedRumor> = new Exchange(LOG, HASH_KEY, this);
   readonly #targets: Set<PeerId> = new Set();
-  /** By task. Only the last one set for a task counts. */
+  /** The pending timers, by key. Setting a key again supersedes its timer. */
   readonly #timers: Map<string, () => void> = new Map();
   #turnAtMs = Infinity;
 
@@ -140,7 +138,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
       case 'CancelTimer':
         return void this.#timers.delete(keyOf(effect.timer));
       default:
-        return undefined; // Effects for the disk and the user, which the world does not have.
+        return undefined; // The other effects concern the disk and the user, which are not simulated.
     }
   }
 
@@ -162,7 +160,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
 
   // Links.
 
-  /** Asks another for their rumors. */
+  /** Subscribes to another node's rumors. */
   listenTo(other: GossipNode): void {
     this.#network.send(this, other, () => {
       if (!other.step({ type: 'WatchAsked', peer: this.peer }))
@@ -177,7 +175,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     });
   }
 
-  /** The link to another went down. */
+  /** Handles the loss of the link to another node. */
   lose(other: GossipNode): void {
     const peer = this.#exchange.known(other.peer);
     if (peer === undefined) return;
@@ -209,7 +207,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     return this.#scheduleTurn();
   }
 
-  /** The reference has no exchange: everybody who listens gets a copy, also the peer that the rumor came from. */
+  /** Urbit's rules have no exchange: every subscriber gets a copy, including the peer that sent the rumor. */
   #flood(rumor: SimulatedRumor, hops: number): void {
     for (const other of this.subscribers) {
       this.#network.send(this, other, () => {
@@ -228,7 +226,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     });
   }
 
-  /** Whether it agrees to pass a rumor on. A black hole does, and drops it. */
+  /** Whether this node accepts a rumor as its proxy. A black hole accepts it, and drops it. */
   #acceptsPass(rumor: SimulatedRumor, hops: number, from: GossipNode): boolean {
     this.#spy(rumor, from);
     if (this.#network.blackHoles.has(this.index)) return true;
@@ -260,7 +258,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     if (this.#network.spies.has(this.index)) rumor.firstSpied ??= { from: from.index, to: this.index };
   }
 
-  // Turns of the exchange, and what it asks for.
+  // The exchange's turns and its port.
 
   #scheduleTurn(ms = 0): void {
     const atMs = this.#network.nowMs + ms;
@@ -290,7 +288,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     this.#transmit(id, frame, (other, copy) => other.#exchange.receiveReply(other.#peerOf(this), copy));
   }
 
-  /** Frames are gone after the call, so a copy travels. */
+  /** Sends a copy of the frame, because the exchange reuses its buffer after the call. */
   #transmit(to: string, frame: Uint8Array, arrive: (other: GossipNode, copy: Uint8Array) => void): void {
     const other = this.#network.at(to);
     const copy = frame.slice();
@@ -322,12 +320,12 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   }
 
   remembers(): boolean {
-    return false; // The log goes back further than any rumor that is still on its way.
+    return false; // The log reaches back further than any rumor in flight.
   }
 
   load(): void {} // All rumors are in RAM.
 
-  // A loss shows as a rumor that somebody never got.
+  // Losses need no handling: they show as rumors that a node never received.
   lost(): void {}
   missed(): void {}
   lagged(): void {}

@@ -1,23 +1,23 @@
 /**
- * Friend graphs: random ones that resemble those of people, and graphs from a file. Pure.
- * Sources: Watts and Strogatz 1998; Holme and Kim 2002.
+ * Friend graphs: random models of social networks (Watts and Strogatz 1998; Holme and Kim 2002), random regular graphs,
+ * and a parser of edge lists. Sans-I/O.
  */
 import { expectText } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/random.ts';
 
-/** The friends of each node. Friendship goes both ways. */
+/** An undirected graph as adjacency lists: the indexes of each node's friends. */
 export type FriendGraph = readonly (readonly number[])[];
 
-/** `overlay`: no pals, only the neighbours in a topic. */
+/** The kinds of generated graph. `overlay` has no pals, only the neighbours in a topic's overlay. */
 export const GRAPH_NAMES = ['small-world', 'holme-kim', 'regular', 'overlay'] as const;
 export type GraphName = (typeof GRAPH_NAMES)[number];
 
 /** Share of the edges of a small world that lead to a random node (our choice). */
 const REWIRED_SHARE = 0.1;
 /**
- * How often a new node's next friend is a friend of its last one (our choice: the clustering is then 0.16, near the
- * 0.15 of Facebook in New Orleans, KONECT).
+ * The probability of triad formation in the Holme-Kim model (our choice: the clustering is then 0.16, near the 0.15 of
+ * Facebook in New Orleans, KONECT).
  */
 const TRIAD_SHARE = 0.5;
 /** Random switches per edge of a regular graph. After about ten, nothing of the ring is left. */
@@ -45,8 +45,8 @@ export function smallWorld(nodes: number, degree: number, random: Random): Frien
 }
 
 /**
- * Holme and Kim: nodes come one by one and make `degree` / 2 friends each, preferably popular nodes and friends of
- * friends. `degree` is even.
+ * Holme and Kim: preferential attachment with triad formation. Each new node makes `degree` / 2 friends. `degree` is
+ * even.
  */
 export function holmeKim(nodes: number, degree: number, random: Random): FriendGraph {
   const each = degree / 2;
@@ -74,7 +74,7 @@ export function holmeKim(nodes: number, degree: number, random: Random): FriendG
   return lists(friends);
 }
 
-/** Random, but everybody has exactly `degree` friends: a ring whose edges are switched at random. `degree` is even. */
+/** A random regular graph, made from a ring by random edge switches. `degree` is even. */
 export function randomRegular(nodes: number, degree: number, random: Random): FriendGraph {
   const friends = sets(nodes);
   const edges: [number, number][] = [];
@@ -100,19 +100,23 @@ export function randomRegular(nodes: number, degree: number, random: Random): Fr
   return lists(friends);
 }
 
-/** Two numbers, as in most published lists. Some separate these by a space, and further columns by a tab. */
+/**
+ * Matches two numeric ids, as in most published lists. Some separate the ids by a space, and further columns by a tab.
+ */
 const TWO_NUMBERS = /^\s*(\d+)[\s,;]+(\d+)(?![^\s,;])/;
 const QUOTED = /"[^"]*"/g;
-/** What separates names that have spaces, and the names between them. */
+/** Column separators for names with spaces, each with the pattern of a cell. */
 const CELLS: readonly (readonly [string, RegExp])[] = [
   ['\t', /(?:"[^"]*"|[^\t])+/g],
   [';', /(?:"[^"]*"|[^;])+/g],
   [',', /(?:"[^"]*"|[^,])+/g],
 ];
 const WORDS = /(?:"[^"]*"|\S)+/g;
-/** Words in a line without separators: two people with two names each, rather than two people and a remark. */
+/** A line with this many words and no separator is ambiguous: probably two full names, not two names and a remark. */
 const TOO_MANY_WORDS = 4;
-/** Our choices. Twice as many edges exhaust the memory, and much longer lines the stack of the patterns above. */
+/**
+ * Limits of an edge list (our choices). Twice as many edges exhaust the heap, and much longer lines the regex stack.
+ */
 const MAX_EDGES = 2_000_000;
 const MAX_LINE_LENGTH = 100_000;
 
@@ -155,7 +159,7 @@ export function readEdgeList(text: string): FriendGraph {
   return lists(friends);
 }
 
-/** @returns nothing if it is unclear where a name ends */
+/** @returns the names in a line; none if their boundaries are ambiguous */
 function namesIn(line: string): readonly string[] {
   const numbers = TWO_NUMBERS.exec(line);
   if (numbers !== null) return numbers.slice(1);
@@ -167,12 +171,12 @@ function namesIn(line: string): readonly string[] {
   const isUnclear =
     cells === undefined
       ? names.filter((name) => /^\p{L}/u.test(name)).length >= TOO_MANY_WORDS
-      : // Such as `ann bob 1,5`.
+      : // A decimal comma is no separator, as in `ann bob 1,5`.
         / /.test(names[0] ?? '') && /^[\d.]+$/.test(names[1] ?? '');
   return isUnclear ? [] : names;
 }
 
-/** The edges of both graphs, which must have the same size. */
+/** Returns the union of two graphs of the same size. */
 export function combined(one: FriendGraph, other: FriendGraph): FriendGraph {
   return one.map((friends, node) => [...new Set([...friends, ...(other[node] ?? [])])]);
 }

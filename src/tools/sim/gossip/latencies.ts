@@ -1,12 +1,12 @@
-/** The latency between two people. Pure. */
+/** A latency model for the links between people: log-normal, and fixed for each pair. Sans-I/O. */
 import { mix32 } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../nodes.ts';
 
-/** In ms, the same both ways. */
+/** The one-way latency between two nodes, in ms. It is symmetric. */
 export type Latency = (a: NodeIndex, b: NodeIndex) => number;
 
-/** A lognormal distribution, as between home connections (our choice). */
+/** The parameters of the log-normal distribution, as between home connections (our choice). */
 const MEDIAN_MS = 40;
 const SIGMA = 0.6;
 
@@ -14,7 +14,7 @@ export function randomLatency(random: Random): Latency {
   const seed = random.below(2 ** 32);
   return (a, b) => {
     const pair = mix32(seed ^ mix32(Math.imul(Math.min(a, b) + 1, 0x9e3779b1) + Math.max(a, b)));
-    // Box-Muller. The logarithm never gets 0.
+    // The Box-Muller transform. Adding 1 avoids the logarithm of 0.
     const radius = Math.sqrt(-2 * Math.log((pair + 1) / 2 ** 32));
     const normal = radius * Math.cos((2 * Math.PI * mix32(pair ^ 0x85ebca6b)) / 2 ** 32);
     return MEDIAN_MS * Math.exp(SIGMA * normal);

@@ -1,4 +1,7 @@
-/** People of whom few can be dialled, and the doors that the others keep at their friends. Pure. */
+/**
+ * Simulates circuit relay reservations with the real connection manager, among friends of whom few can be dialled.
+ * Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
 import type { ConnectionEffect, ConnectionInput } from '../../../network/peers/connections/peer-state.ts';
@@ -8,17 +11,17 @@ import { DiscreteEventQueue } from '../event-queue.ts';
 import type { NodeIndex } from '../nodes.ts';
 import type { FriendGraph } from './graphs.ts';
 
-/** The time that a question, its answer and a connection take, each. */
+/** The duration of each of a reservation's three steps: request, reply and connection. */
 const LATENCY_MS = 50;
 
 interface RelayNode {
-  /** Whether others can dial it. */
+  /** Whether other nodes can dial this one. */
   readonly isDialable: boolean;
   readonly people: ConnectionManager;
-  /** Friends who have a door here. */
+  /** The friends that hold a reservation at this node. */
   readonly reservations: Set<NodeIndex>;
   hasLeft: boolean;
-  /** Only its latest timer counts. */
+  /** A token for the node's latest timer. Earlier timers are ignored. */
   timer: object | undefined;
 }
 
@@ -27,7 +30,7 @@ export class RelayNetwork {
   readonly #nodes: readonly RelayNode[];
   readonly #queue = new DiscreteEventQueue();
 
-  /** Everybody dials the friends that can be dialled. */
+  /** Starts with each undialable node linked to its dialable friends. */
   constructor(friends: FriendGraph, dialable: ReadonlySet<NodeIndex>) {
     this.#friends = friends;
     this.#nodes = friends.map((_, index) => ({
@@ -60,7 +63,7 @@ export class RelayNetwork {
     this.#queue.runUntil(this.#queue.nowMs + ms);
   }
 
-  /** Nodes go, and take their doors with them. */
+  /** Removes nodes for good, which ends the reservations held at them. */
   leave(nodes: readonly NodeIndex[]): void {
     for (const node of nodes) {
       this.#nodes[node]!.hasLeft = true;
@@ -73,19 +76,19 @@ export class RelayNetwork {
     }
   }
 
-  /** Nodes that carry links for others. */
+  /** The remaining nodes at which a friend holds a reservation. */
   get relays(): readonly NodeIndex[] {
     return [...this.#nodes.keys()].filter((node) => this.reservationsAt(node) > 0 && !this.#nodes[node]!.hasLeft);
   }
 
-  /** How many friends have a door at a node. */
+  /** Counts the reservations held at a node. */
   reservationsAt(node: NodeIndex): number {
     return this.#nodes[node]!.reservations.size;
   }
 
   /**
-   * The friendships of those who are there.
-   * @returns how each links: directly (`undefined`), through the door at that node, or not at all (`null`)
+   * Lists the friendships among the remaining nodes.
+   * @returns for each pair, `carrier`: the relay's index, `undefined` for a direct link, or `null` for no link
    */
   friendships(): readonly {
     readonly pair: readonly [NodeIndex, NodeIndex];
@@ -108,7 +111,7 @@ export class RelayNetwork {
     for (const effect of this.#nodes[index]!.people.step(input, this.#queue.nowMs)) this.#perform(index, effect);
   }
 
-  /** Links last here until somebody leaves for good. */
+  /** Performs only timers and reservations: simulated links last until a node leaves for good. */
   #perform(index: NodeIndex, effect: ConnectionEffect): void {
     const simulated = this.#nodes[index]!;
     const later = (delayMs: number, run: () => void): void => this.#queue.add(this.#queue.nowMs + delayMs, run);
@@ -126,7 +129,7 @@ export class RelayNetwork {
     });
   }
 
-  /** @returns why a node gives a friend no door, if it does not */
+  /** Reserves a slot for a friend at a relay. @returns the reason if that fails */
   #reserve(node: NodeIndex, friend: NodeIndex): 'refused' | 'broken' | undefined {
     const { reservations, hasLeft } = this.#nodes[node]!;
     if (hasLeft) return 'broken';

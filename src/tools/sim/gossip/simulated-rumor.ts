@@ -1,4 +1,4 @@
-/** One rumor in a simulated world, and what became of it. Pure. */
+/** One simulated rumor, with the record of its propagation. Sans-I/O. */
 import { HALF_ID_BYTES } from '../../../base/ids.ts';
 import type { RumorId } from '../../../base/ids.ts';
 import type { NodeIndex } from '../nodes.ts';
@@ -10,22 +10,22 @@ export interface RumorHop {
 
 export class SimulatedRumor {
   readonly id: RumorId;
-  /** The id as frames have it. It begins with the rumor's number. */
+  /** The rumor's id as it appears in frames. It begins with the rumor's number. */
   readonly bytes: Uint8Array = new Uint8Array(HALF_ID_BYTES);
   readonly origin: NodeIndex;
-  /** Hops on the wire when it is first published. */
+  /** The hop count on the wire at the first publication. */
   readonly hops: number;
   readonly publishedMs: number;
-  /** Its way from proxy to proxy before it was published. */
+  /** The stem phase: the hops from proxy to proxy before publication. */
   readonly stem: RumorHop[] = [];
-  /** Nodes that published it with its full hops, in order. Those that relay it have fewer. */
+  /** The nodes that published the rumor with its full hop count, in order. Forwarders use a lower count. */
   readonly publishers: NodeIndex[] = [];
-  /** The hop on which a spy first heard of it. */
+  /** The hop on which a spy first received the rumor. */
   firstSpied: RumorHop | undefined;
-  /** Copies that arrived with and without the payload. */
+  /** Received copies with the payload. `headers` counts those without. */
   payloads = 0;
   headers = 0;
-  /** Agents that got it, without the origin's. */
+  /** The number of agents that received the rumor, excluding the origin's. */
   receivedBy = 0;
   readonly #receivedMs: Float64Array;
   readonly #handed: Uint8Array;
@@ -40,18 +40,18 @@ export class SimulatedRumor {
     this.#handed = new Uint8Array(nodes);
   }
 
-  /** A node publishes it with this many hops. */
+  /** Records a node as a publisher if it sends the rumor with the full hop count. */
   recordPublisher(node: NodeIndex, hops: number): void {
     if (hops === this.hops && !this.publishers.includes(node)) this.publishers.push(node);
   }
 
-  /** A node's exchange hands it to the agent. @returns false if it did so before */
+  /** Records a delivery by a node's exchange. @returns false if it is a duplicate */
   hand(node: NodeIndex): boolean {
     this.#handed[node]! += 1;
     return this.#handed[node] === 1;
   }
 
-  /** Gives it to a node's agent. @returns false if the agent had it already */
+  /** Records the time at which a node's agent has the rumor. @returns false if the agent had it already */
   give(node: NodeIndex, atMs: number): boolean {
     if (this.isWith(node)) return false;
     this.#receivedMs[node] = atMs;
@@ -59,12 +59,12 @@ export class SimulatedRumor {
     return true;
   }
 
-  /** Whether a node's agent got it. */
+  /** Whether a node's agent has the rumor. */
   isWith(node: NodeIndex): boolean {
     return this.#receivedMs[node] !== Infinity;
   }
 
-  /** Time until the node's agent got it; `Infinity` if it never did. */
+  /** The delay from publication until a node's agent had the rumor; `Infinity` if it never did. */
   delayMs(node: NodeIndex): number {
     return this.#receivedMs[node]! - this.publishedMs;
   }

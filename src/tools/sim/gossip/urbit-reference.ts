@@ -1,6 +1,6 @@
 /**
- * The rules of Urbit's `/lib/gossip`, unchanged, to compare ours with. Pure.
- * Leaves out what the simulated world does not have: changes of config, unknown kinds and schemas.
+ * The rules of Urbit's `/lib/gossip`, unchanged, as a baseline for hearsay's. It omits what the simulation lacks:
+ * config changes, unknown kinds and schemas. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -11,7 +11,7 @@ import type { SimulatedRumor } from './simulated-rumor.ts';
 
 type Effect = GossipEffect<SimulatedRumor>;
 
-/** Time for a proxy to answer. */
+/** How long a node waits for its proxy's acknowledgement. */
 const PASSED_MS = 30_000;
 
 interface PassedRumor {
@@ -21,7 +21,7 @@ interface PassedRumor {
   readonly proxy: PeerId;
 }
 
-/** The node that follows the rules. */
+/** The identity, config and RNG of a simulated node. */
 export interface NodeSetup {
   readonly our: PeerId;
   readonly config: GossipConfig;
@@ -31,7 +31,7 @@ export interface NodeSetup {
 export class UrbitReference {
   readonly #self: NodeSetup;
   readonly #circle: KnownPeers;
-  /** Rumors that the agent got, and rumors that were published or relayed. Kept for the whole run. */
+  /** The rumors delivered to the agent. `#shared` has those published or forwarded. Neither set is ever pruned. */
   readonly #memory: Set<RumorId> = new Set();
   readonly #shared: Set<RumorId> = new Set();
   readonly #passed: Map<RumorId, PassedRumor> = new Map();
@@ -109,7 +109,7 @@ export class UrbitReference {
     this.#effects.push({ type: 'Deliver', id: rumor.id, from, body: rumor });
   }
 
-  /** Publishes or relays a rumor, or passes it to a random proxy first (test/rules.md#w12). */
+  /** Publishes or forwards a rumor, or passes it to a random proxy first (test/rules.md#w12). */
   #emit(rumor: SimulatedRumor, hops: number, from: PeerId): void {
     const { config, random, our } = this.#self;
     const proxies =

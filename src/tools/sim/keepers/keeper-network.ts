@@ -1,6 +1,6 @@
 /**
- * Members of a group, and friends who keep for it: the real cores on a virtual clock. The caller decides who is online,
- * and brings the seals. Pure.
+ * Runs the real keeper clients and keeper stores of one group on a virtual clock. The caller decides which nodes are
+ * online, and supplies the encryption. Sans-I/O.
  */
 import { assert } from '../../../base/errors.ts';
 import { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
@@ -11,7 +11,7 @@ import { KeeperStores } from '../../../groups/keepers/server/keeper-stores.ts';
 import type { KeeperWrite, KeeperStoreLimits } from '../../../groups/keepers/server/keeper-stores.ts';
 import type { Put, KeeperStoreState } from '../../../groups/keepers/server/wire.ts';
 
-/** Turns data into bytes. */
+/** The encryption, hashing and serialisation that keeper clients use. */
 export interface KeeperCodec {
   storeAt(keeper: PeerId): KeeperStoreKeys;
   hashOf(item: Uint8Array): string;
@@ -19,23 +19,23 @@ export interface KeeperCodec {
   decode(bytes: Uint8Array): unknown;
 }
 
-/** What a keeper says and does. A liar stands in its place. */
+/** A keeper as its clients see it. Tests substitute a Byzantine one. */
 export interface KeeperEndpoint {
   readonly id: PeerId;
   state(shelf: string): KeeperStoreState;
   summary(shelf: string, chain: string): Uint8Array;
-  /** @returns also the number of the last one */
+  /** @returns the items after `after`, and the number of the last one */
   items(shelf: string, chain: string, after: number): readonly [items: readonly Uint8Array[], last: number];
-  /** @returns why not, if it refuses */
+  /** @returns the reason if the keeper refuses the item */
   put(src: PeerId, put: Put): string | undefined;
   close(shelf: string): void;
-  /** What those who follow a shelf get in place of some updates. */
+  /** Lets a Byzantine keeper replace a state notification with any list of states. */
   twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
 }
 
-/** Between two looks at what is new, as in a node. */
+/** The interval of a keeper client's tick, as in a real node. */
 export const TICK_MS = 5_000;
-/** Far more than ever happens at one moment. */
+/** The bound on events at one instant, far above any real run. Reaching it means a livelock. */
 const MAX_STEPS = 10_000;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
 const LIMITS: KeeperStoreLimits = {
@@ -87,38 +87,38 @@ export class KeeperNetwork {
     this.settle();
   }
 
-  /** Lets time go by, one tick at a time. */
+  /** Advances time by a number of ticks. */
   run(ticks: number, tickMs: number = TICK_MS): void {
     for (let i = 0; i < ticks; i += 1) {
       this.nowMs += tickMs;
       for (const member of this.members) {
         if (!member.isOnline) continue;
         member.keeping.tick(this.nowMs);
-        // Ticks of two members are not at the same moment.
+        // Each member's tick settles before the next one's, since real members do not tick simultaneously.
         this.settle();
       }
     }
   }
 
-  /** Something that happens after everything that is under way. */
+  /** Queues an event behind all pending ones. */
   later(run: () => void): void {
     this.#queue.push(run);
   }
 
-  /** Something that a node answers before it tells the others what follows. @param run returns the answer */
+  /** Queues a reply before the notifications that its request causes, as a node does. @param run returns the reply */
   answerFirst(run: () => () => void): void {
     const { length } = this.#queue;
     const answer = run();
     this.#queue.splice(length, 0, answer);
   }
 
-  /** @param steps how many things may happen */
+  /** Runs queued events until none is left. @param steps the most events to run */
   settle(steps: number = MAX_STEPS): void {
     for (let i = 0; i < steps && this.#queue.length > 0; i += 1) this.#queue.shift()!();
     assert(steps < MAX_STEPS || this.#queue.length === 0, 'members and keepers come to rest');
   }
 
-  /** To all who follow that shelf. */
+  /** Sends a store's state to all members who subscribe to that store. */
   publish(keeper: KeeperEndpoint, shelf: string, state: KeeperStoreState): void {
     for (const member of this.members) {
       if (!member.follows(keeper.id, shelf)) continue;
@@ -127,21 +127,21 @@ export class KeeperNetwork {
   }
 }
 
-/** A member, as far as keepers matter: its replicas are what the test gives it. */
+/** A group member reduced to its keeper client. The caller supplies its replicas. */
 export class SimulatedClient {
   readonly id: PeerId;
   readonly #network: KeeperNetwork;
   readonly #replicas: ReadonlyMap<string, Replica>;
-  /** Where it is in each chain, on its disk. */
+  /** The member's cursor in each chain. It stands for the disk, so it survives `restart`. */
   readonly #progress = new Map<string, ChainCursor | undefined>();
-  /** The keepers, by shelf. */
+  /** The keeper of each store that this member subscribes to. */
   readonly #followed = new Map<string, PeerId>();
-  /** By keeper. What comes from an earlier link does not count. */
+  /** A token for the current link to each keeper. Replies from an earlier link are dropped. */
   readonly #links = new Map<PeerId, object>();
   keeping!: KeeperSync;
   isOnline = false;
   readonly traffic = { sentBytes: 0, receivedBytes: 0 };
-  /** What it says about keepers. */
+  /** The misbehaviour of keepers that this member has reported. */
   readonly accused: string[] = [];
 
   constructor(network: KeeperNetwork, id: PeerId, replicas: Readonly<Record<string, Replica>>) {
@@ -152,7 +152,7 @@ export class SimulatedClient {
     this.restart();
   }
 
-  /** From what is on its disk. Call it while the member is offline. */
+  /** Restarts the client from its persisted cursors. Call it while the member is offline. */
   restart(): void {
     this.#links.clear();
     this.#followed.clear();
@@ -165,7 +165,7 @@ export class SimulatedClient {
     this.keeping.use(keepers, this.#network.nowMs);
   }
 
-  /** Our user said something. */
+  /** Uploads a replica early, as after the user has sent a message. */
   hurry(name: string): void {
     this.keeping.hurry(this.#network.nowMs, name);
     if (this.isOnline) this.#network.settle();
@@ -180,7 +180,7 @@ export class SimulatedClient {
     if (this.isOnline) this.keeping.receivedState(shelf, state, this.#network.nowMs);
   }
 
-  /** There is a link to a keeper, or no longer. */
+  /** Brings the link to a keeper up or down. */
   setLink(end: KeeperEndpoint, isUp: boolean): void {
     this.#links.delete(end.id);
     if (isUp) this.#links.set(end.id, {});
@@ -199,7 +199,7 @@ export class SimulatedClient {
     });
   }
 
-  /** Something that a keeper does, unless the link is lost before. */
+  /** Queues a keeper's action, which is dropped if the link is lost first. */
   #answer(keeper: PeerId, run: () => void): void {
     this.#network.later(this.#answered(keeper, run));
   }
@@ -268,7 +268,7 @@ export class SimulatedClient {
   }
 }
 
-/** A friend who keeps, with its real core. */
+/** A keeper that runs the real server core, with a map as its disk. */
 export class HonestKeeper implements KeeperEndpoint {
   readonly id: PeerId;
   readonly #network: KeeperNetwork;
@@ -287,7 +287,7 @@ export class HonestKeeper implements KeeperEndpoint {
     return this.#shelves.bytes;
   }
 
-  /** From what is on its disk. */
+  /** Restarts the keeper from its disk. */
   restart(): void {
     const sizeOf = (value: unknown): number => (value instanceof Uint8Array ? value.length : 0);
     this.#shelves = new KeeperStores(
@@ -296,7 +296,7 @@ export class HonestKeeper implements KeeperEndpoint {
     );
   }
 
-  /** A day goes by. */
+  /** Runs the keeper's daily expiry. */
   tidy(): void {
     this.#write(this.#shelves.tidy(this.#network.nowMs));
   }

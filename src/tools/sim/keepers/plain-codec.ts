@@ -1,12 +1,10 @@
-/**
- * Seals and bytes without cryptography, about as long as real ones. Pure.
- */
+/** A keeper codec without cryptography, whose output is about as long as real ciphertext. Sans-I/O. */
 import type { ChainKeys, KeeperStoreKeys } from '../../../groups/keepers/client/store-state.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { KeeperCodec } from './keeper-network.ts';
 
-/** What a real seal adds: a nonce and a tag. */
+/** The overhead of real encryption: a nonce and a tag. */
 const SEAL_BYTES = 28;
 
 export const PLAIN: KeeperCodec = {
@@ -16,7 +14,7 @@ export const PLAIN: KeeperCodec = {
   decode: dataIn,
 };
 
-/** Plain data as bytes. Equal data give equal bytes. @param least how many there are, at least */
+/** Encodes plain data deterministically. @param least the minimum length, reached by padding with zeros */
 export function bytesOf(value: unknown, least: number = 0): Uint8Array {
   const text = JSON.stringify(sorted(value));
   const bytes = new Uint8Array(Math.max(least, text.length));

@@ -1,7 +1,7 @@
 /**
- * `removal`: six friends are never online together, and only have a keeper. One of them is removed, and does all that
- * he can from then on. Measures what he still reads, and what the others lose. Then the same with a keeper who helps
- * him: about once a day, it goes back to what it had before the removal.
+ * `removal`: six members are never online together, and sync only through a keeper. One is removed, and turns
+ * malicious. Measures what the removed member still reads, and what the others lose. A second run adds a colluding
+ * keeper, which about once a day rolls back to its state before the removal.
  */
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
@@ -9,25 +9,28 @@ import type { ScenarioOutcome, ScenarioOptions } from '../scenarios/common.ts';
 import { TraceHash } from '../trace-hash.ts';
 import { garbage, SimulatedKeeper, syncAll, SimulatedMember } from './simulated-member.ts';
 
-/** Of the messages after the removal. */
+/** The figures of `removal`. They count the messages sent after the removal. */
 export interface RemovalFigures {
-  /** Those that the removed member reads, although their authors had heard of the removal. */
+  /** Messages that the removed member reads, although their authors knew of the removal. */
   readonly read: number;
-  /** Those that somebody else never gets, of `expected`. */
+  /** Deliveries to the remaining members that the keeper fails to make, out of `expected`. */
   readonly lost: number;
   readonly expected: number;
-  /** The same with a keeper who helps him: what never comes, also when all meet at last, and what comes only then. */
+  /**
+   * With a colluding keeper: `readWithHelp` is as `read`, `lateWithHelp` counts the deliveries missing before all
+   * members finally meet, and `lostWithHelp` those still missing afterwards.
+   */
   readonly readWithHelp: number;
   readonly lostWithHelp: number;
   readonly lateWithHelp: number;
-  /** Members to whom `events$` said that the keeper loses things, as a share. */
+  /** The share of members whose `events$` warned that the colluding keeper loses data. */
   readonly warnedShare: number;
 }
 
 interface Count {
   read: number;
   expected: number;
-  /** Before all meet, and after. */
+  /** Deliveries missing before all members finally meet. `lost` counts those still missing afterwards. */
   missing: number;
   lost: number;
   warned: number;
@@ -76,7 +79,7 @@ function runGroup(random: Random, isHelping: boolean): Count {
   for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
   syncAll(all);
   const sent: string[] = [];
-  /** Their authors had not heard of the removal. */
+  /** The messages whose authors did not yet know of the removal. */
   const early = new Set<string>();
   for (let day = 0; day < DAYS; day += 1) {
     const isOver = day >= REMOVAL_DAY;
@@ -111,7 +114,9 @@ function missingAt(members: readonly SimulatedMember[], sent: readonly string[])
   return members.reduce((sum, { texts }) => sum + sent.filter((text) => !texts.has(text)).length, 0);
 }
 
-/** He reads what he can, removes the others, replaces all that he finds by garbage, and fills their letter boxes. */
+/**
+ * The removed member reads all it can, removes the others, overwrites its stores with garbage, and floods mailboxes.
+ */
 function attack(
   removed: SimulatedMember,
   { stores, mailboxes, network: circle }: SimulatedKeeper,

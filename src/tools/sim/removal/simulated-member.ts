@@ -1,4 +1,4 @@
-/** A member of a group with its real core, real keys and a disk, who is online alone, and only has a keeper. */
+/** A group member with the real core, real keys and a simulated disk, and the keeper through which it syncs. */
 import { primitives } from '../../../base/crypto/index.ts';
 import * as earlierRules from '../../../groups/membership/legacy-rules-chunk.ts';
 import { GroupCore } from '../../../groups/core/group-core.ts';
@@ -20,22 +20,22 @@ import type { KeeperCodec } from '../keepers/keeper-network.ts';
 
 const KEEPER = 'c'.repeat(64) as PeerId;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
-/** As in the agent. */
+/** The same limits as in the keeper's agent. */
 const MAILBOX_LIMITS = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096, keptMs: MONTH_MS };
 
-/** Keeps shelves and letters, as a friend's node does. */
+/** A keeper with encrypted stores and mailboxes, which can roll back to a snapshot. */
 export class SimulatedKeeper {
   readonly network: KeeperNetwork = new KeeperNetwork({ hashOf: hashOfItem } as KeeperCodec);
   readonly stores: HonestKeeper = new HonestKeeper(this.network, KEEPER);
   mailboxes: Mailboxes = new Mailboxes(MAILBOX_LIMITS);
   #backup: readonly [disk: ReadonlyMap<string, unknown>, letters: readonly StoredMailboxItem[]] = [new Map(), []];
 
-  /** @param people who may have letters */
+  /** Takes the snapshot for `rollBack`. @param people the owners of the mailboxes to include */
   backUp(people: readonly PeerId[]): void {
     this.#backup = [new Map(this.stores.disk), people.flatMap((id) => this.mailboxes.for(id))];
   }
 
-  /** Everything is as it was at the backup. */
+  /** Restores the stores and mailboxes from the snapshot. */
   rollBack(): void {
     const [disk, mailboxes] = this.#backup;
     this.stores.disk.clear();
@@ -51,11 +51,11 @@ export class SimulatedMember {
   readonly #newSecret: () => Uint8Array;
   readonly #saved = new Map<string, unknown>();
   readonly #requests: KeeperRequest[] = [];
-  /** What it told neighbours, while members meet. */
+  /** The unicasts to neighbours that {@link syncAll} has yet to deliver. */
   readonly told: EventOutcome['unicasts'][number][] = [];
-  /** Shelves that it knows. */
+  /** The ids of the keeper's stores that this member knows. */
   readonly shelves: Set<string> = new Set<string>();
-  /** How often it said that a keeper lost something. */
+  /** The number of `keeper` events, which report that a keeper lost data. */
   warnings = 0;
   core!: GroupCore;
   #begin: () => void;
@@ -96,7 +96,7 @@ export class SimulatedMember {
     return new Set(all.type === 'all' ? all.entries.map(({ data }) => data) : []);
   }
 
-  /** Is online for a while. @param run what its user does */
+  /** Restarts the member from its disk for one session with the keeper. @param run the user's actions */
   visit(run: (core: GroupCore) => void): void {
     this.#begin();
     this.#requests.length = 0;
@@ -159,7 +159,7 @@ export class SimulatedMember {
   }
 }
 
-/** All are online together, until they have told each other everything. */
+/** Connects all members with each other until anti-entropy has converged. */
 export function syncAll(members: readonly SimulatedMember[]): void {
   for (const one of members) for (const other of members) if (one !== other) one.act((core) => core.met(other.id));
   for (let isNews = true; isNews;) {
@@ -174,7 +174,7 @@ export function syncAll(members: readonly SimulatedMember[]): void {
   for (const one of members) for (const other of members) if (one !== other) one.act((core) => core.left(other.id));
 }
 
-/** Bytes that look like something sealed. */
+/** Returns random bytes, which look like ciphertext. */
 export function garbage(length: number): Uint8Array {
   return primitives().randomBytes(length);
 }

@@ -1,6 +1,6 @@
 /**
- * `absence`: nodes leave and come back while others publish. Measures what they still lack afterwards, and how many
- * copies it took. Pure.
+ * `absence`: nodes go offline and return while others publish. Measures which messages they are still missing
+ * afterwards, and how many copies catching up took. Sans-I/O.
  */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
@@ -8,7 +8,7 @@ import { flood, graphOf } from '../graph-stats.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
-/** Each message counts once for every node within `hops`. */
+/** The figures of `absence`. Each message counts once for every node within `hops`. */
 export interface AbsenceFigures {
   /** Messages that nodes missed while they were away, and got later. */
   readonly missed: number;
@@ -16,16 +16,16 @@ export interface AbsenceFigures {
   readonly missing: number;
   /** Messages that agents got twice. */
   readonly repeated: number;
-  /** Copies sent for each missed message, to whomever. */
+  /** Copies sent during catch-up, to any node, per missed message. */
   readonly copiesPerMissed: number;
 }
 
 const DEFAULT_HOPS = 5;
-/** By then everybody who is there has a message. */
+/** The time after which every online node has a message. */
 const SPREAD_MS = 30_000;
-/** Then some nodes come back, one after another, and others leave. */
+/** The interval between two swaps, in which one node returns and another leaves. */
 const CHANGE_MS = 2_000;
-/** Messages during an absence. */
+/** The length of an absence, in messages. */
 const ABSENCE = 10;
 
 export function runAbsence(options: ScenarioOptions): ScenarioOutcome<AbsenceFigures> {

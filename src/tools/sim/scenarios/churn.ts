@@ -1,11 +1,11 @@
-/** `churn`: in every cycle some nodes go, half of them by crashing, and as many join. Pure. */
+/** `churn`: in every cycle some nodes leave the overlay, half of them by crashing, and as many join. Sans-I/O. */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-stats.ts';
 import { cycleMs, grownNetwork, joinThrough } from './common.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
-/** The state at the end, except for the reliability. */
+/** The figures of `churn`. All but `reliabilityMean` describe the overlay at the end. */
 export interface ChurnFigures {
   readonly components: number;
   readonly giantComponentShare: number;
@@ -27,7 +27,7 @@ export function runChurn(options: ScenarioOptions): ScenarioOutcome<ChurnFigures
   let living: NodeIndex[] = Array.from({ length: network.size }, (_, node) => node);
   let reliability = 0;
   for (let i = 0; i < options.messages; i += 1) {
-    // All moves are spread evenly over the time, and so are the messages.
+    // Joins, departures and messages are all spread evenly over the run.
     for (
       let move = Math.floor((i * moves) / options.messages);
       move < Math.floor(((i + 1) * moves) / options.messages);

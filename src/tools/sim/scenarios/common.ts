@@ -1,4 +1,4 @@
-/** The options of all scenarios, and the overlay that most of them start with. Pure. */
+/** The options of all scenarios, and the HyParView overlay that most of them start with. Sans-I/O. */
 import { DEFAULT_OVERLAY_CONFIG } from '../../../network/hyparview/config.ts';
 import { addHonest } from '../honest-node.ts';
 import type { NodeIndex } from '../nodes.ts';
@@ -9,27 +9,27 @@ import { SimulatedNetwork } from '../simulated-network.ts';
 export interface ScenarioOptions {
   /** Honest nodes at the start, 2 to 1,000,000. */
   readonly nodes: number;
-  /** 0 to 2^32 - 1. The same seed gives the same run. */
+  /** The random seed, 0 to 2^32 - 1. The same seed gives the same run. */
   readonly seed: number;
-  /** Messages to measure with. */
+  /** The number of messages to measure with. */
   readonly messages: number;
   /** `crash`: shares of the nodes that crash at once, one run for each. */
   readonly shares: readonly number[];
-  /** `partition`: how long the halves are apart, in minutes. `sybils`: how long to look. */
+  /** `partition`: how long the halves are apart, in minutes. `sybils`: how many minutes to measure. */
   readonly cycles: number;
   /** `eclipse` and `sybils`: attackers for each honest node, 0 to 10. */
   readonly attackers: number;
-  /** `eclipse`: how many nodes they attack. @defaultValue all */
+  /** `eclipse`: how many nodes are attacked. @defaultValue all */
   readonly targets?: number | undefined;
   /** `churn`: share of the nodes that is replaced in each cycle. */
   readonly churn: number;
-  /** `absence`: share of the nodes that are away at any time. `doors`: share of those who carry links that leaves. */
+  /** `absence`: share of the nodes that are offline at any time. `doors`: share of the relays that leave. */
   readonly away: number;
   /** `doors`: share of the nodes that others can dial. */
   readonly dialable: number;
   /** Lowest and highest latency of a link, one way, 1 to 60,000 ms. */
   readonly latencyMs: readonly [number, number];
-  /** The most that a message can be late, as a share of its link's latency, 0 to 1. */
+  /** The largest extra delay of a message, as a share of its link's latency, 0 to 1. */
   readonly jitter: number;
   /** Share of messages that are lost, 0 to 1. */
   readonly loss: number;
@@ -47,8 +47,8 @@ export interface ScenarioOptions {
    */
   readonly hops?: number | undefined;
   /**
-   * `reach`: `farthest` lets a later copy carry a rumor further, as the package does. `reference` follows the rules of
-   * Urbit's library.
+   * `reach`: `farthest` forwards a later copy again if it has more hops left, as hearsay does. `reference` follows the
+   * rules of Urbit's library.
    */
   readonly relay: 'farthest' | 'reference';
   /**
@@ -84,7 +84,7 @@ export function newNetwork({ seed, latencyMs, jitter, loss }: ScenarioOptions): 
   });
 }
 
-/** The paper's cycle. */
+/** The length of a cycle in the sense of the HyParView paper: one shuffle interval. */
 export function cycleMs(network: SimulatedNetwork): number {
   return network.options.config.shuffleIntervalMs;
 }

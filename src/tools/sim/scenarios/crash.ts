@@ -1,4 +1,6 @@
-/** `crash`: a share of the nodes dies at once, as in the paper's section 5.3 and figures 2 to 4. Pure. */
+/**
+ * `crash`: a share of the nodes fails at once, as in the HyParView paper's section 5.3 and figures 2 to 4. Sans-I/O.
+ */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { flood, giantShare } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
@@ -10,7 +12,7 @@ export interface Crash {
   readonly share: number;
   /** Mean share of the survivors that a message reaches, over ten seconds. */
   readonly reliabilityMean: number;
-  /** The same for the first message alone. */
+  /** Share of the survivors that the first message reaches. */
   readonly reliabilityFirst: number;
   /**
    * Cycles until 99.99 % of the survivors are connected again. 0: before the first message. `null`: not within 50
@@ -23,14 +25,14 @@ export interface CrashFigures {
   readonly crashes: readonly Crash[];
 }
 
-/** From the paper. */
+/** The cycles before the crash, as in the HyParView paper. */
 const SETTLE_CYCLES = 50;
 /**
- * From the crash to the first message. Nodes notice within 0.1 s, and then may have to ask a whole passive view of dead
- * peers.
+ * The time from the crash to the first message. Nodes notice within 0.1 s, and may then have to try a whole passive
+ * view of dead peers.
  */
 const FIRST_MESSAGE_MS = 5_000;
-/** All messages are sent within this time: far less than a cycle, as in the paper. */
+/** All messages are sent within this time: far less than a cycle, as in the HyParView paper. */
 const MESSAGES_MS = 10_000;
 const MAX_HEAL_CYCLES = 50;
 const HEALED_SHARE = 0.9999;

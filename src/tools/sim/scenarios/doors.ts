@@ -1,6 +1,6 @@
 /**
- * `doors`: few people can be dialled, and their friends carry links for the others. Measures who links with whom, and
- * what that costs. Pure.
+ * `doors`: NAT traversal by circuit relay. Few nodes can be dialled, and they relay for their friends. Measures how
+ * many friendships get a link, and the relays' traffic. Sans-I/O.
  */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
@@ -10,34 +10,31 @@ import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 export interface DoorsFigures {
-  /** Share of the friendships that link if nobody carries links. */
+  /** Share of the friendships that have a link without relays. */
   readonly directShare: number;
-  /** Share that links because friends do. */
+  /** Share of the friendships that have a direct or a relayed link. */
   readonly linkedShare: number;
   /**
-   * The same just after some of those who carry links left for good, and an hour later. Counts the friendships of those
-   * who stayed.
+   * `linkedShare` just after some relays left for good; `linkedShareHealed` is an hour later. Both count only
+   * friendships among the remaining nodes.
    */
   readonly linkedShareAfterLoss: number;
   readonly linkedShareHealed: number;
-  /**
-   * What a node carries for others in a day, if everybody says 100 lines of text: the median of all who carry, and the
-   * busiest.
-   */
+  /** The median relay's daily traffic if each person sends 100 lines of text. `mebibytesADayBusiest` is the maximum. */
   readonly mebibytesADayMedian: number;
   readonly mebibytesADayBusiest: number;
 }
 
 const DEFAULT_HOPS = 2;
-/** All have asked their friends by then. */
+/** The time after which all nodes have asked their friends for reservations. */
 const SETTLED_MS = 60_000;
 const HOUR_MS = 3_600_000;
-/** Between two messages, so that they do not meet. */
+/** The interval between two messages, long enough that they do not overlap. */
 const APART_MS = 10_000;
 const LINES_A_DAY = 100;
-/** What sealing and the WebSocket add to a frame. */
+/** The overhead of encryption and WebSocket framing on each frame. */
 const FRAME_BYTES = 40;
-/** A ping and its answer, every 15 s. */
+/** The daily heartbeat traffic of one link: a ping and its answer every 15 s. */
 const PINGS_A_DAY_BYTES = 2 * 30 * 4 * 60 * 24;
 
 export function runDoors(options: ScenarioOptions): ScenarioOutcome<DoorsFigures> {
@@ -77,7 +74,7 @@ function linkedShare(relayNetwork: RelayNetwork, countsRelayed = true): number {
   );
 }
 
-/** Lets some people talk, and counts what goes through each door. @returns for a whole day */
+/** Publishes sample messages, and counts the traffic through each relay. @returns the bytes, scaled to one day */
 function relayedBytes(
   { seed, hops = DEFAULT_HOPS, messages, progress }: ScenarioOptions,
   relayNetwork: RelayNetwork,

@@ -1,4 +1,6 @@
-/** `eclipse`: attackers send Joins without end, while honest newcomers try to join. Pure. */
+/**
+ * `eclipse`: an eclipse attack, in which attackers flood the overlay with Joins while honest newcomers join. Sans-I/O.
+ */
 import type { OverlayContact } from '../../../network/hyparview/messages.ts';
 import { Attacker } from '../attacker.ts';
 import type { NodeIndex } from '../nodes.ts';
@@ -10,13 +12,13 @@ import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 export interface EclipseFigures {
   /** Share of the attacked nodes that are left without an honest neighbour. */
   readonly eclipsedShare: number;
-  /** Share of the first honest nodes in the largest component, counting honest links only. */
+  /** Share of the initial honest nodes in the largest component, counting honest links only. */
   readonly giantComponentShare: number;
   /** Share of attackers among the neighbours of the attacked nodes. */
   readonly attackerShareOfActive: number;
   /**
-   * Share of the newcomers that are in that component ten seconds after they asked to join. They do not stay in for
-   * long: during the flood only guests' places are free, and the attackers take them again within minutes.
+   * Share of the newcomers that are in the largest honest component ten seconds after they asked to join. They do not
+   * stay long: during the flood only guest slots are free, and the attackers retake those within minutes.
    */
   readonly newcomersJoinedShare: number;
 }
@@ -25,7 +27,7 @@ const SETTLE_CYCLES = 10;
 const ATTACK_CYCLES = 100;
 /** Honest newcomers, as a share of the nodes. They are spread over the attack. */
 const NEWCOMER_SHARE = 0.1;
-/** Time for a newcomer to get in. A Join, its walks and their dials take about one second. */
+/** The time that a newcomer gets to join. A Join, its random walks and their dials take about one second. */
 const JOINED_AFTER_MS = 10_000;
 
 export function runEclipse(options: ScenarioOptions): ScenarioOutcome<EclipseFigures> {

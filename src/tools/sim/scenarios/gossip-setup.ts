@@ -1,4 +1,6 @@
-/** Builds the friend graphs of the scenarios with people, and of {@link simulateApp}. Pure. */
+/**
+ * Builds the topologies and networks of the gossip scenarios, and the friend graphs of {@link simulateApp}. Sans-I/O.
+ */
 import type { Random } from '../../../base/random.ts';
 import { gossipConfig, MAX_HOPS } from '../../../wrapper/config.ts';
 import type { GossipConfig, Whos } from '../../../wrapper/config.ts';
@@ -10,13 +12,13 @@ import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { grownNetwork } from './common.ts';
 import type { ScenarioOptions } from './common.ts';
 
-/** Afterwards the overlay's figures hardly change. */
+/** The cycles after which the overlay's metrics hardly change. */
 const SETTLE_CYCLES = 10;
 
 export interface Topology extends Required<Pick<GossipNetworkOptions, 'targets' | 'neighbors'>> {
-  /** Pals and neighbours together. */
+  /** The union of pals and overlay neighbours. */
   readonly links: FriendGraph;
-  /** The policy that includes all of them. */
+  /** The `hear` and `tell` policy that includes all of `links`. */
   readonly whos: Whos;
 }
 
@@ -28,7 +30,7 @@ export function topologyOf(options: ScenarioOptions, graph: GraphName | FriendGr
   return { targets, neighbors, links: combined(targets, neighbors), whos: joins ? 'anybody' : 'mutuals' };
 }
 
-/** All gossip with the same config. */
+/** Builds a network whose nodes all have the same gossip config. */
 export function gossipNetworkOf(
   topology: Pick<GossipNetworkOptions, 'targets' | 'neighbors'> & Pick<Topology, 'whos'>,
   config: Partial<GossipConfig>,

@@ -1,13 +1,13 @@
-/** `join-storm`: all nodes join through the same one within a millisecond. Pure. */
+/** `join-storm`: all nodes join the overlay through one contact within a millisecond. Sans-I/O. */
 import { asymmetricArcs, componentSizes } from '../graph-stats.ts';
 import { addHonest } from '../honest-node.ts';
 import { joinThrough, newNetwork } from './common.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
-/** The state a minute after the storm. */
+/** The figures of `join-storm`: the overlay one minute after the joins. */
 export interface JoinStormFigures {
   readonly components: number;
-  /** Links that only one end counts. */
+  /** Links that are in the active view of only one end. */
   readonly asymmetricLinks: number;
 }
 

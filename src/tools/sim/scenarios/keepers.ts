@@ -1,6 +1,6 @@
 /**
- * `keepers`: circles of eight friends, each online for an hour a day, who write one message a day. Measures how many of
- * them arrive in time, without and with friends who keep sealed messages for the group. Pure.
+ * `keepers`: offline delivery in groups of eight, whose members are each online for an hour a day and send one message
+ * a day. Measures how many messages arrive in time, without and with keepers. Sans-I/O.
  */
 import { MessageLog } from '../../../groups/messages/log.ts';
 import type { Entry } from '../../../groups/messages/log.ts';
@@ -13,21 +13,27 @@ import { bytesOf, dataIn, PLAIN } from '../keepers/plain-codec.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
-/** Shares of all pairs of a message and a member who should get it. */
+/** The figures of `keepers`. Shares are of all expected deliveries: pairs of a message and another member. */
 export interface KeepersFigures {
-  /** With a fixed hour a day, within a day: without a keeper, with one that is always on, and with four for 8 h. */
+  /**
+   * Share delivered within a day without a keeper, if each member is online at a fixed hour. `dailyShare` has one
+   * keeper that is always on, and `dailyPartTimeShare` four that are each on for 8 h.
+   */
   readonly dailyAloneShare: number;
   readonly dailyShare: number;
   readonly dailyPartTimeShare: number;
-  /** Another hour each day, with one keeper. Within a day, and the share of those who were online by then. */
+  /**
+   * Share delivered within a day with one keeper, if members are online at a random hour each day. `anyHourOnlineShare`
+   * is the share whose receiver was online within that day.
+   */
   readonly anyHourShare: number;
   readonly anyHourOnlineShare: number;
-  /** The same within two days. */
+  /** Like `anyHourShare`, but within two days. */
   readonly anyHourTwoDaysShare: number;
-  /** Messages that somebody got twice, or never from a keeper that was always on. */
+  /** Duplicate deliveries. `lost` counts deliveries that never happened although a keeper was always on. */
   readonly repeated: number;
   readonly lost: number;
-  /** What a member sends to one keeper and gets from it in a day, in bytes. */
+  /** A member's daily upload to one keeper. `receivedBytesPerDay` is its download. */
   readonly sentBytesPerDay: number;
   readonly receivedBytesPerDay: number;
 }
@@ -88,7 +94,7 @@ export function runKeepers({ seed, messages, progress }: ScenarioOptions): Scena
   };
 }
 
-/** A member who writes. Everything that it got is in `heardMs`, by message. */
+/** A member with a message log. `receivedMs` has the time at which it received each message. */
 class Friend {
   readonly member: SimulatedClient;
   readonly receivedMs = new Map<string, number>();
@@ -101,10 +107,10 @@ class Friend {
     this.member = new SimulatedClient(circle, idOf(number), { log: this.#replica() });
   }
 
-  /** @returns the message, for those who are online now */
+  /** Appends a message. @returns its entry, for delivery to the members who are online */
   append(): Entry {
     const author = this.member.id;
-    // As large as a signed message of 40 bytes.
+    // The entry is as large as a signed message of 40 bytes.
     const entry: Entry = {
       author,
       number: this.#log.high(author) + 1,
@@ -127,7 +133,7 @@ class Friend {
     return true;
   }
 
-  /** Two members who are online at the same time have the same. */
+  /** Runs anti-entropy in both directions with a member who is online at the same time. */
   syncWith(other: Friend): void {
     for (const entry of other.#log.missing(this.#log.summary(), Infinity)) this.receive(entry);
     for (const entry of this.#log.missing(other.#log.summary(), Infinity)) other.receive(entry);
@@ -165,7 +171,7 @@ function runGroup({ keepers, hours, isDaily }: Setting, random: Random, trace: T
   const startMs = circle.nowMs;
   const sent: { readonly name: string; readonly by: Friend; readonly atMs: number }[] = [];
   const events: { readonly atMs: number; readonly run: () => void }[] = [];
-  /** When each member is online. */
+  /** The intervals in which each member is online. */
   const sessions = new Map<Friend, (readonly [fromMs: number, toMs: number])[]>();
   const plan = (lengthMs: number, begin: (atMs: number) => void): void => {
     const habitMs = random.below(DAY_MS);

@@ -1,12 +1,13 @@
 /**
- * `overlay`: measures the graph after nodes have joined one by one, as in the paper's section 5.2 and table 1. Pure.
+ * `overlay`: measures the overlay after nodes have joined one by one, as in the HyParView paper's section 5.2 and table
+ * 1. Sans-I/O.
  */
 import { averageShortestPath, clusteringCoefficient, componentSizes, flood, fullDegreeShare } from '../graph-stats.ts';
 import { grownNetwork } from './common.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface OverlayFigures {
-  /** In hops, over all pairs of nodes. Above 10,000 nodes, from 1,000 random sources. */
+  /** The mean distance in hops over all pairs of nodes. Above 10,000 nodes, it is sampled from 1,000 sources. */
   readonly averageShortestPath: number;
   readonly clusteringCoefficient: number;
   /** Share of nodes with a full active view. */
@@ -17,7 +18,7 @@ export interface OverlayFigures {
   readonly components: number;
 }
 
-/** From the paper. */
+/** The cycles before measuring, as in the HyParView paper. */
 const SETTLE_CYCLES = 50;
 const MAX_EXACT_NODES = 10_000;
 const SAMPLED_SOURCES = 1_000;

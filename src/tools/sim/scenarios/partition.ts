@@ -1,4 +1,4 @@
-/** `partition`: the network is cut in half for a long time, then repaired. Pure. */
+/** `partition`: the network splits in half for a long time, and then heals. Sans-I/O. */
 import type { NodeIndex } from '../nodes.ts';
 import { componentSizes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';

@@ -1,7 +1,6 @@
 /**
- * `pass`: measures how well passing hides an author, and what it costs. Pure.
- * Runs two worlds with the same people. One has spies, who look for the authors. The other has black holes, which drop
- * every rumor passed to them.
+ * `pass`: measures how well proxy passing hides an author, and what it costs. It runs one topology twice: with spies,
+ * who look for the authors, and with black holes, which drop every rumor passed to them. Sans-I/O.
  */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
@@ -27,20 +26,20 @@ import type { Topology } from './gossip-setup.ts';
 
 export interface PassFigures {
   /**
-   * Share of the origins that spies who know all links find from one rumor each, and how sure they can be. See
-   * people/first-spy.ts.
+   * Share of the origins that spies who know the topology identify from one rumor each. gossip/first-spy.ts defines
+   * this and `precision`.
    */
   readonly recall: number;
   readonly precision: number;
-  /** The same for spies who never suspect each other. */
+  /** Recall of spies who never suspect each other. `sharperPrecision` is their precision. */
   readonly sharperRecall: number;
   readonly sharperPrecision: number;
-  /** The same for spies who only know when they got the rumor, and from whom. */
+  /** Recall of spies who only know when they got the rumor, and from whom. `timingPrecision` is their precision. */
   readonly timingRecall: number;
   readonly timingPrecision: number;
-  /** Of the rumors with a spy on their stem: the share that the first spy got from the origin itself. */
+  /** Among the rumors with a spy on their stem, the share that the first spy received from the origin itself. */
   readonly predecessorIsOrigin: number;
-  /** Share of the origins that the sharper spies find from `linked` rumors each. */
+  /** Share of the origins that spies who never suspect each other identify from `linked` rumors each. */
   readonly identifiedAfter: number;
   /** Share of an origin's own pals that get its rumor. */
   readonly ownPalsShareReached: number;
@@ -51,26 +50,26 @@ export interface PassFigures {
   /** With black holes: share of the rumors that the origin publishes itself, alone or after others. */
   readonly originPublishedShare: number;
   /**
-   * With black holes: time until a node gets a rumor. One late rumor is late for all nodes, so with few rumors the 99th
-   * percentile is chance.
+   * With black holes: the median delay until a node gets a rumor. One late rumor is late for all nodes, so with few
+   * rumors `delayP99Ms` is noisy.
    */
   readonly delayP50Ms: number;
   readonly delayP99Ms: number;
 }
 
 /**
- * Enough to reach ten thousand nodes. A rumor published at the end of its stem has to reach its origin (see
+ * Enough hops for 10,000 nodes. A rumor published at the end of its stem has to reach its origin (see
  * docs/concepts/proxy-passing.md).
  */
 const DEFAULT_HOPS = 10;
-/** Between two rumors, and between two linked ones. */
+/** The interval between two rumors. `LINKED_APART_MS` applies to linked ones. */
 const APART_MS = 10_000;
 const LINKED_APART_MS = 1_000;
-/** Twice the longest embargo. */
+/** The time for a batch to finish spreading: twice the longest embargo. */
 const SETTLE_MS = 240_000;
-/** Rumors per batch. The world forgets them after each. */
+/** Rumors per batch. The network frees them after each batch. */
 const BATCH = 1_000;
-/** Origins of linked rumors. With this many, a figure of 0.14 is exact to 0.05. */
+/** The number of origins of linked rumors. With this many, a figure of 0.14 is accurate to 0.05. */
 const LINKED_ORIGINS = 200;
 
 export function runPass(options: ScenarioOptions): ScenarioOutcome<PassFigures> {
@@ -196,14 +195,14 @@ const PASS: Readonly<Record<ScenarioOptions['pass'], GossipConfig['pass']>> = {
   reference: true,
 };
 
-/** Everybody once per round, in as many rounds as it takes for `messages` rumors. */
+/** Lists each origin once per round, for as many rounds as `messages` rumors need. */
 function roundsOf(people: readonly NodeIndex[], messages: number): NodeIndex[] {
   return Array<readonly NodeIndex[]>(Math.ceil(messages / people.length))
     .fill(people)
     .flat();
 }
 
-/** Each origin publishes a rumor, one after another. Yields the rumors once nothing is on its way any more. */
+/** Publishes one rumor from each origin in turn. Yields the rumors once none is in flight. */
 function* publishAll(
   network: GossipNetwork,
   origins: readonly NodeIndex[],

@@ -1,30 +1,30 @@
 /**
- * `reach`: measures how many of the nodes within `hops` a rumor reaches among friends, and how many copies that takes.
- * Pure.
+ * `reach`: measures how many of the nodes within `hops` a rumor reaches in a friend graph, and how many copies that
+ * takes. Sans-I/O.
  */
 import { seededRandom } from '../../../base/random.ts';
 import { flood, graphOf } from '../graph-stats.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
-/** Means over all messages. "Per node" counts the nodes within `hops` only. */
+/** The figures of `reach`, as means over all messages. "Per node" counts only the nodes within `hops`. */
 export interface ReachFigures {
-  /** Share of the nodes within `hops` that heard it. */
+  /** Share of the nodes within `hops` that received the rumor. */
   readonly ballShareReached: number;
-  /** Share of all other nodes that heard it. */
+  /** Share of all nodes but the author that received the rumor. */
   readonly nodesShareReached: number;
   /** Copies sent with their payload. */
   readonly payloadCopiesPerNode: number;
   /**
-   * The same for a flood over links that are equally slow. There every first copy takes a shortest path, so no flood
-   * needs fewer.
+   * Copies per node in a flood over equally slow links. There every first copy takes a shortest path, so no flood needs
+   * fewer.
    */
   readonly floodCopiesPerNode: number;
   /** Headers sent without a payload. */
   readonly controlPerNode: number;
 }
 
-/** Between two messages, so that they do not meet: 15 hops take less. */
+/** The interval between two messages, longer than 15 hops take, so that they do not overlap. */
 const APART_MS = 30_000;
 const DEFAULT_HOPS = 5;
 

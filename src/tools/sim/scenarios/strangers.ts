@@ -1,4 +1,6 @@
-/** `strangers`: people who only know one node find the other members of their topics through it. Pure. */
+/**
+ * `strangers`: peer discovery through a rendezvous node, the only node that the members of each topic know. Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import { shouldProbeStranger } from '../../../network/hyparview/contacts/probe-selection.ts';
 import { INTRODUCE_MS, Introductions, PROBE_STRANGER_MS } from '../../../network/hyparview/contacts/introductions.ts';
@@ -15,20 +17,20 @@ import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 export interface StrangersFigures {
   /** Share of the topics whose members are all connected. */
   readonly connectedShare: number;
-  /** Time until a member has a neighbour, once there are two members. */
+  /** The median time until a member has a neighbour, once its topic has two members. `mostFoundMs` is the maximum. */
   readonly medianFoundMs: number;
   readonly mostFoundMs: number;
-  /** Strangers that a node dialled. Its topics are not named to the others. */
+  /** The mean number of strangers that a node dialled. Introductions do not reveal topics, so it has to try them. */
   readonly triedMean: number;
 }
 
 const TOPIC_SIZE = 5;
-/** All come within this time. */
+/** All nodes arrive within this time. */
 const ARRIVAL_MS = 600_000;
 const END_MS: number = 2 * ARRIVAL_MS;
 const LOOK_EVERY_MS = 1_000;
 
-/** A member of one topic. It declines what others ask about theirs. */
+/** A member of one topic. It rejects Neighbor requests from members of other topics. */
 class Member implements Actor {
   readonly #network: SimulatedNetwork;
   readonly #node: SimulatedNode;
@@ -115,11 +117,11 @@ export function runStrangers(options: ScenarioOptions): ScenarioOutcome<Stranger
   };
 }
 
-/** How long members wait for their first neighbour. */
+/** Measures how long members wait for their first neighbour. */
 class FoundTimes {
   readonly #network: SimulatedNetwork;
   readonly #topicOf: (node: NodeIndex) => number;
-  /** When the second member of each topic came. */
+  /** The arrival time of each topic's second member. */
   readonly #sinceMs = new Map<number, number>();
   readonly #members = new Map<number, number>();
   readonly #waiting = new Map<NodeIndex, number>();

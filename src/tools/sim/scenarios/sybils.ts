@@ -1,6 +1,6 @@
 /**
- * `sybils`: attackers join like everybody else, pass on all messages, and stop at once. In the tests of gossipsub 1.1
- * this is the covert flash attack. Pure.
+ * `sybils`: attackers join and behave honestly, then all stop forwarding at once. The evaluation of gossipsub 1.1 calls
+ * this the covert flash attack. Sans-I/O.
  */
 import { FreeRiderDetector } from '../../../runtime/exchange/free-riders.ts';
 import type { Random } from '../../../base/random.ts';
@@ -14,7 +14,7 @@ import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 export interface SybilsFigures {
   /** Share of the honest nodes that a message reaches in the first minute after the attackers fell silent. */
   readonly reachFirst: number;
-  /** The same in the last minute. */
+  /** Share of the honest nodes that a message reaches in the last minute. */
   readonly reachLast: number;
   /** Minutes until messages reach 99 % of the honest nodes; `null`: never. */
   readonly minutesToHeal: number | null;
@@ -25,7 +25,7 @@ export interface SybilsFigures {
 const SETTLE_CYCLES = 5;
 const MINUTE_MS = 60_000;
 const HEALED = 0.99;
-/** Each by somebody else. */
+/** Messages per simulated minute, each from a random honest node. */
 const MESSAGES_A_MINUTE = 64;
 
 export function runSybils(options: ScenarioOptions): ScenarioOutcome<SybilsFigures> {
@@ -66,13 +66,13 @@ function pickHonest(nodes: number, count: number, random: Random): readonly bool
 
 interface ReceiveStats {
   readonly silence: FreeRiderDetector<NodeIndex>;
-  /** Messages of others. */
+  /** The number of distinct messages received from other nodes. */
   heard: number;
-  /** How many each neighbour brought, also those that were known. */
+  /** The number of copies received from each neighbour, including duplicates. */
   readonly brought: Map<NodeIndex, number>;
 }
 
-/** Floods messages among honest nodes, each link with a latency of its own, and counts who brings them to whom. */
+/** Floods messages among honest nodes, with a latency for each link, and counts the copies from each neighbour. */
 class Floods {
   readonly honest: readonly NodeIndex[];
   readonly #network: SimulatedNetwork;
@@ -97,7 +97,7 @@ class Floods {
     return reached.reduce((sum, each) => sum + each, 0) / MESSAGES_A_MINUTE;
   }
 
-  /** Each node may give up a neighbour. */
+  /** Lets each honest node drop the neighbours that its silence detector finds. */
   replaceSilent(): void {
     for (const [node, { silence, heard, brought }] of this.#stats) {
       const silent = silence.find(this.#network.nowMs, heard, () =>
@@ -123,7 +123,7 @@ class Floods {
       for (const other of around.get(node)!) {
         const stats = this.#stats.get(other);
         const latencyMs = this.#latencies.ofLink(node, other);
-        // Nobody tells a neighbour what that neighbour has told them.
+        // A node does not forward a message to a neighbour whose own copy has already arrived.
         if (stats === undefined || (heardMs.get(other) ?? Infinity) + latencyMs <= nowMs) continue;
         if (other !== author) stats.brought.set(node, (stats.brought.get(node) ?? 0) + 1);
         heap.push(nowMs + latencyMs, other);

@@ -1,6 +1,7 @@
 /**
- * Thirteen pretend friends, for somebody who has none yet. They are real nodes in this process, in a network of their
- * own, so what a newcomer sees is what hearsay does. They chat, and answer.
+ * The web page's demo: thirteen pretend friends for a user who has none yet. They are real nodes on an in-memory
+ * network in this process, so the demo shows hearsay's real behaviour. They post scripted messages, and answer the
+ * user.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,17 +20,17 @@ import type { DemoName } from './demo-script.ts';
 import { textOf } from '../message-text.ts';
 
 const HOPS = 3;
-/** Between two things that somebody says, in ms. */
+/** The interval between two scripted messages. */
 const TALK_MS = 7_000;
-/** The same once all of it was said. */
+/** The interval between two scripted messages once the script repeats. */
 const SLOW_TALK_MS = 25_000;
-/** After you said something, only the answer comes for so long, in ms. */
+/** The script pauses this long after a message of the user, so that only the answer arrives. */
 const QUIET_MS = 15_000;
-/** The street waits so long for you to begin, in ms. */
+/** The script starts after this delay, so that the user can write first. */
 const FIRST_TALK_MS = 25_000;
-/** Long enough to see your message arrive, short enough to be an answer. */
+/** The delay of an answer: long enough to watch the message arrive, short enough to feel like an answer. */
 const ANSWER_MS = 3_500;
-/** Who told whom of the latest messages. */
+/** The most records of which peer first sent a message to a responder. */
 const MAX_SENDERS = 500;
 
 interface DemoPeer {
@@ -69,7 +70,7 @@ class DemoNetwork {
 
   async open(): Promise<NodeSource> {
     this.#dir = await mkdtemp(join(tmpdir(), 'hearsay-practice-'));
-    // A message takes 6 to 40 ms, as among friends in one country.
+    // A link's latency is 6 to 40 ms, as among friends in one country.
     const rng = seededRandom(this.#dir);
     const network = new MemoryNetwork({ schedule: (run) => void setTimeout(run, 6 + rng.below(1 + rng.below(34))) });
     await Promise.all([...new Set(FRIENDSHIPS.flat())].map((name) => this.#startPeer(name, network)));
@@ -147,9 +148,9 @@ class DemoNetwork {
     const redeem = async ([a, b]: readonly [DemoName, DemoName]): Promise<unknown> =>
       this.#at(b).node.pals.redeem(await this.#at(a).node.pals.invite());
     await Promise.all(FRIENDSHIPS.map(redeem));
-    // Gus added you, and you did not add him: he asks to hear you, and may not.
+    // Gus has added the user, but not the reverse: he asks to subscribe, and is refused.
     await this.#at(YOU).node.pals.part(this.#at('gus').node.id);
-    // Hal closed his laptop.
+    // Hal demonstrates a friend who is offline.
     await this.#at('hal').node.close();
   }
 
@@ -164,7 +165,7 @@ class DemoNetwork {
   #publish(name: DemoName, text: string): void {
     this.#at(name)
       .app.poke('say', text)
-      .catch(() => undefined); // The street closes.
+      .catch(() => undefined); // The demo is closing.
   }
 
   #playScript(next = 0): void {
@@ -176,7 +177,7 @@ class DemoNetwork {
     });
   }
 
-  /** Somebody who has heard you answers: the farthest one, whom you have never met. That is the point of it all. */
+  /** The farthest peer that received the user's message answers it, which shows that gossip reaches strangers. */
   #answer(): void {
     const senders = new Map<string, string>();
     for (const name of RESPONDERS) {

@@ -1,4 +1,4 @@
-/** The pretend friends: who knows whom, and what they say. */
+/** The demo's script: the pretend friends, their friend graph, and their messages. */
 
 export type DemoName =
   'you' | 'bob' | 'cat' | 'dan' | 'eve' | 'fay' | 'gus' | 'hal' | 'ida' | 'jon' | 'kim' | 'lou' | 'moe' | 'ned';
@@ -38,7 +38,7 @@ export const SCRIPT: readonly (readonly [DemoName, string])[] = [
   ['eve', 'Soup at mine tonight. Bring a bowl'],
 ];
 
-/** Who may answer, the farthest first. */
+/** The peers that may answer the user, the farthest first. */
 export const RESPONDERS: readonly DemoName[] = ['lou', 'ned', 'kim', 'ida', 'jon', 'fay', 'eve', 'cat', 'bob', 'dan'];
 
 const TO_QUESTIONS = [
@@ -54,7 +54,7 @@ const TO_GREETINGS = [
 ];
 const TO_THE_REST = ['Ha! I’ll pass that on', 'Count me in', 'Can I bring my sister?', 'That made my day'];
 
-/** @param teller who brought it to the one that answers. @param before answers so far */
+/** @param sender the peer that forwarded `text` to the responder @param before the number of answers so far */
 export function answerTo(text: string, sender: string, before: number): string {
   if (before === 0)
     return sender === YOU

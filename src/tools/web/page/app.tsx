@@ -1,4 +1,4 @@
-/** The page as a whole. */
+/** The web page's root component, and its keyboard shortcuts. */
 import type { VNode } from 'preact';
 import { Newcomer } from './panels/devices.tsx';
 import { Details } from './panels/details.tsx';
@@ -17,7 +17,7 @@ import { isProfileOpen, Profile } from './panels/profile.tsx';
 export function App(): VNode {
   if (status.value === 'locked') return <Locked />;
   const isPractice = demoGraph.value !== undefined;
-  // Not before the page knows where the line belongs: one that moves loses what is typed.
+  // Wait for the snapshot, which decides the composer's position: moving it later would lose the typed text.
   const say = all.value !== undefined && <Composer />;
   return (
     <>
@@ -104,7 +104,7 @@ function Locked(): VNode {
   );
 }
 
-/** `/` goes to the line, Escape back to the latest message. */
+/** `/` focuses the composer. Escape closes a person's details, or else follows new messages again. */
 export function listenToKeys(): void {
   addEventListener('keydown', (event) => {
     if (

@@ -1,4 +1,4 @@
-/** The conversations on the page, which one is open, and what is new in the others. */
+/** The page's conversations: their titles, the open one, and the unread messages of the others. */
 import { computed, effect, signal } from '@preact/signals';
 import type { ReadonlySignal, Signal } from '@preact/signals';
 import type { GroupView, MessageView } from '../page-protocol.ts';
@@ -8,17 +8,17 @@ import { all, demoGraph, drafts, groups, messages, myId, nameOf, person, convers
 import { list } from './format.ts';
 
 const SEEN = 'seen';
-/** Characters of a message in the title of the tab. */
+/** The most characters of a message in the tab's title. */
 const MAX_TITLE = 60;
 
-/** Groups with somebody in them, and those that have a name of their own. */
+/** The groups that the page lists: all but auto-named ones without another member. The demo has none. */
 export const conversations: ReadonlySignal<readonly GroupView[]> = computed(() =>
   demoGraph.value === undefined
     ? groups.value.filter(({ name, people }) => people.length > 1 || autoGroupCreatedMs(name) === undefined)
     : [],
 );
 
-/** What stands in each conversation, the oldest first. */
+/** Each conversation's messages, oldest first. */
 const messagesByConversation = computed(() => {
   const found = new Map<string, MessageView[]>();
   for (const message of messages.value.values()) {
@@ -33,7 +33,7 @@ export function messagesIn(name: string): readonly MessageView[] {
   return messagesByConversation.value.get(name) ?? [];
 }
 
-/** People call a talk by who is in it. */
+/** Returns a conversation's title. An auto-named group is called by its members' names. */
 export function titleOf(name: string): string {
   if (name === '') return 'Friends and theirs';
   return autoGroupCreatedMs(name) === undefined ? name : list(othersIn(name)) || 'Just you';
@@ -49,27 +49,27 @@ export function open(name: string): void {
   show(messagesIn(name).at(-1)?.id ?? '');
 }
 
-/** By conversation: the last message that was on the screen. */
+/** The id of the last message that was visible in each conversation. It persists in `localStorage`. */
 const seen: Signal<Readonly<Record<string, string>>> = signal(
   JSON.parse(localStorage.getItem(SEEN) ?? '{}') as Readonly<Record<string, string>>,
 );
 const isVisible = signal(!document.hidden);
 document.addEventListener('visibilitychange', () => (isVisible.value = !document.hidden));
 
-/** Messages of others that nobody has seen on this page. */
+/** Lists other people's messages that this browser has not shown yet. */
 export function unreadIn(name: string): readonly MessageView[] {
   const all = messagesIn(name);
   const last = seen.value[name];
-  // At the first visit, nothing is new but what comes from then on.
+  // On the first visit, existing messages count as read.
   return last === undefined
     ? []
     : all.slice(all.findLastIndex(({ id }) => id === last) + 1).filter(({ mine }) => !mine);
 }
 
-/** Which groups had somebody in them. `undefined` before the node has told. */
+/** The conversations at the last run of the effect below; `undefined` before the first snapshot. */
 let known: ReadonlySet<string> | undefined;
 
-/** Opens the conversation that somebody just came to, or the latest. */
+/** Opens a conversation that has just appeared, or the latest one if none is open yet or the open one has gone. */
 effect(() => {
   if (all.value === undefined) return;
   const names = conversations.value.map(({ name }) => name);
@@ -79,7 +79,7 @@ effect(() => {
   const current = conversation.peek();
   if (came !== undefined) {
     announcement.value = `${list(othersIn(came))} ${othersIn(came).length === 1 ? 'is' : 'are'} here`;
-    // Whoever is writing goes on, to the same people.
+    // Do not switch while the user is typing, or the text would go to other people.
     if ((drafts.peek()[current]?.text ?? '') === '') open(came);
   } else if (isFirst || (current !== '' && !known.has(current))) {
     const latest = [...messages.peek().values()].at(-1)?.group ?? '';

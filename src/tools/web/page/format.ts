@@ -1,4 +1,4 @@
-/** Words and numbers as the page writes them. */
+/** Formats numbers, times, sizes and lists of names for the page. */
 import { config, nameOf } from './state.ts';
 
 const number = new Intl.NumberFormat('en');
@@ -30,7 +30,7 @@ export function bytes(value: number): string {
   return value < 1_000_000 ? `${(value / 1_000).toFixed(1)} kB` : `${(value / 1_000_000).toFixed(1)} MB`;
 }
 
-/** All of a few names, or the first of many. */
+/** Joins peers' names, and abbreviates a long list. */
 export function list(peers: readonly string[]): string {
   const names = peers.map(nameOf).sort((a, b) => a.localeCompare(b));
   return conjunction.format(
@@ -38,7 +38,7 @@ export function list(peers: readonly string[]): string {
   );
 }
 
-/** How warm a message is drawn: from 1 where it was said, down to where it ends. @param left its hops */
+/** Maps the hops left to a colour intensity: 1 at the author, falling with each hop. */
 export function heat(left: number): number {
   return Math.max(0, Math.min(1, (left + 1) / (config.value.hops + 1)));
 }

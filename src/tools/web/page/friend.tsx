@@ -1,4 +1,4 @@
-/** The page of a friend: the same, with a node of its own in the tab. */
+/** The entry point of the friend page: the web page, with its own node running in the tab. */
 import { effect, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { render } from 'preact';
@@ -16,18 +16,18 @@ import { DEFAULT_CHAT } from '../default-chat.ts';
 import { App, listenToKeys } from './app.tsx';
 import { hostName, me, setBackend, applyUpdate } from './state.ts';
 
-/** The invite behind the # works once, so it does not stay in the address. */
+/** The invite from the URL's fragment. It works once, so it is removed from the address bar. */
 const link = signal(decoded(location.hash.slice(1)));
 history.replaceState(null, '', location.pathname);
 const name = signal(localStorage.getItem('name') ?? '');
 const problem = signal('');
-/** What the user does, or waits for. `linking`: the link did not work, but may do later, or another one may. */
+/** The onboarding stage. `linking` means that the invite failed, and the user may retry it or enter another. */
 const stage = signal<'naming' | 'linking' | 'opening' | 'ready'>('naming');
 const MAX_NAME = 40;
 let backup: NodeOptions['backup'];
-/** The link is the user's own, for one more device. */
+/** Whether the link adds this browser as a device of its user, instead of inviting a friend. */
 const isOwn = deviceLink(link.value);
-/** What the other device shows, too. */
+/** The confirmation code for linking, which the other device shows, too. */
 const code = signal('');
 
 function Friend(): VNode {
@@ -61,7 +61,7 @@ function Friend(): VNode {
   );
 }
 
-/** Asks for something that was missing or did not work, and tries again. */
+/** A form that asks for a missing or rejected value, and then tries to start again. */
 function Question({
   of,
   label,
@@ -76,7 +76,7 @@ function Question({
   const begin = (event: SubmitEvent): void => {
     event.preventDefault();
     of.value = (new FormData(event.currentTarget as HTMLFormElement).get('answer') as string).trim();
-    backup = undefined; // It may not have opened.
+    backup = undefined; // Drop a backup that may have failed to open.
     void open();
   };
   return (
@@ -99,7 +99,7 @@ function Question({
   );
 }
 
-/** For somebody whose browser lost everything, or who has another one now. */
+/** A form that restores the user from a backup, in a new or cleared browser. */
 function Restore(): VNode {
   const restore = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -122,7 +122,7 @@ function Restore(): VNode {
   );
 }
 
-/** A link that somebody cut in the middle is still for the user to see. */
+/** Decodes the URL's fragment. A truncated link stays as it is, so that the user can see it. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -136,7 +136,7 @@ function title(inviter: string | undefined): string {
   return inviter === undefined ? 'Talk among friends' : `${inviter} wants to talk to you`;
 }
 
-/** A `dialog` of the other device asks about the code. */
+/** Shows the confirmation code that the other device asks about. */
 function Code(): VNode {
   return (
     <>
@@ -163,7 +163,7 @@ function inviterIn(text: string): string | undefined {
   }
 }
 
-/** One tab at a time can run the node. Another one says so, and takes over when the first closes. */
+/** Starts the node. Only one tab can run it, so another tab shows a notice, and takes over when the first closes. */
 async function startNode(): Promise<HearsayNode> {
   const own = isOwn ? { link: link.value, showCode: (digits: string) => void (code.value = digits) } : undefined;
   const options = { dir: 'hearsay', ...(backup === undefined ? (own ?? { name: name.value }) : { backup }) };
@@ -221,7 +221,7 @@ async function start(): Promise<NodeSource> {
   return shown;
 }
 
-// Not sooner: with a name that does not work, nobody would be asked for another.
+// Save the name only once the node has accepted it, or a bad name would skip the form at every visit.
 effect(() => void (me.value !== undefined && localStorage.setItem('name', me.value.name)));
 render(<Friend />, document.body);
 listenToKeys();

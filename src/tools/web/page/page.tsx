@@ -1,4 +1,4 @@
-/** The page of a node on this machine. */
+/** The entry point of the web page for a node on this machine. */
 import { render } from 'preact';
 import { App, listenToKeys } from './app.tsx';
 import { connect } from './remote-node.ts';

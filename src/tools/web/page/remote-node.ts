@@ -1,4 +1,4 @@
-/** The page's connection to a node on this machine. */
+/** The page's client for a node on this machine: updates over a WebSocket, and commands and files over HTTP. */
 import { backoff } from '../../../base/util/backoff.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
 import type { PageUpdate } from '../page-protocol.ts';
@@ -7,22 +7,22 @@ import type { PageBackend } from './state.ts';
 
 const RETRY_MS = 500;
 const MAX_RETRY_MS = 5_000;
-/** For as long as the tab is open, so that it can be reloaded. */
+/** The `sessionStorage` entry with the access key, so that the tab survives a reload. */
 const STORAGE_KEY = 'key';
 const REFUSED: Readonly<Record<number, typeof status.value>> = { 401: 'locked', 503: 'crowded' };
 
 let key = '';
-/** Where the node has its files. */
+/** The secret URL prefix under which the node serves attachments. */
 let filesPath = '';
 
-/** From the address: nobody reads it over your shoulder, or finds it in the history. */
+/** Moves the access key from the URL to `sessionStorage`, which keeps it off the screen and out of the history. */
 function takeKey(): void {
   key = location.hash.slice(1) || sessionStorage.getItem(STORAGE_KEY) || '';
   sessionStorage.setItem(STORAGE_KEY, key);
   history.replaceState(null, '', location.pathname);
 }
 
-/** Follows the node for good. After a loss it connects again, and gets everything again. */
+/** Stays connected to the node for ever. It reconnects with exponential back-off, and then gets a new snapshot. */
 export async function connect(): Promise<never> {
   takeKey();
   setBackend({
@@ -34,13 +34,13 @@ export async function connect(): Promise<never> {
       Promise.resolve(filesPath + query({ group, file, name, type, key: sealing })),
   } satisfies PageBackend);
   let goOn: () => void = () => undefined;
-  // Browsers load nothing when somebody pastes the link with the key into this tab.
+  // Pasting the link with the key into this tab changes only the fragment, so the page does not reload.
   addEventListener('hashchange', () => {
     takeKey();
     goOn();
   });
   for (let retries = 0; ; retries += 1) {
-    // No browser says why a WebSocket fails, and Firefox waits up to a minute before it tries again.
+    // Probe over HTTP first: browsers hide why a WebSocket fails, and Firefox delays its retries by up to a minute.
     const response = await fetch('/lines', { method: 'HEAD', headers: credentials() }).catch(() => undefined);
     if (response?.ok === true) {
       retries = 0;
@@ -55,7 +55,7 @@ export async function connect(): Promise<never> {
   }
 }
 
-/** Takes all that the node tells, until the connection closes. */
+/** Applies the node's updates until the WebSocket closes. */
 function read(): Promise<unknown> {
   const socket = new WebSocket(`ws://${location.host}/lines`, key);
   socket.onmessage = ({ data }) => applyUpdate(JSON.parse(data as string) as PageUpdate);

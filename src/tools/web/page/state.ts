@@ -1,4 +1,4 @@
-/** What the page knows, as signals. Lines of the node change them. */
+/** The page's state as Preact signals, the reducer that applies the node's updates, and the calls to the backend. */
 import { batch, computed, signal } from '@preact/signals';
 import type { ReadonlySignal, Signal } from '@preact/signals';
 import { upsertRecent } from '../recent-messages.ts';
@@ -17,7 +17,7 @@ import type {
 } from '../page-protocol.ts';
 import { hopped, isHeld, reset, show, shown } from './graph/playback.ts';
 
-/** `locked`: the page has no key, or a wrong one. `crowded`: the node tells no more pages. */
+/** The connection's state. `locked`: the access key is missing or wrong. `crowded`: the node serves too many pages. */
 export const status: Signal<'connecting' | 'live' | 'lost' | 'locked' | 'crowded'> = signal('connecting');
 export const all: Signal<PageSnapshot | undefined> = signal(undefined);
 export const config: Signal<PageSnapshot['config']> = signal({
@@ -27,61 +27,61 @@ export const config: Signal<PageSnapshot['config']> = signal({
   pass: false,
 });
 export const people: Signal<readonly PersonView[]> = signal([]);
-/** Whom the user added. Whoever uses an invite is among them before they answer. */
+/** The peers that the user has added. A peer that redeems an invite appears here before the friendship is mutual. */
 export const added: ReadonlySignal<readonly string[]> = computed(() =>
   people.value.flatMap(({ id, relation }) => (relation === 'friend' || relation === 'asked' ? [id] : [])),
 );
 export const groups: Signal<readonly GroupView[]> = signal([]);
 export const messages: Signal<ReadonlyMap<string, MessageView>> = signal(new Map());
-/** How much of each file is here. */
+/** The download progress of each attachment. */
 export const progress: Signal<ReadonlyMap<string, FileView>> = signal(new Map());
 export const activity: Signal<readonly ActivityEntry[]> = signal([]);
-/** The latest round trips of each peer, oldest first, for as long as this page is open. */
+/** Each peer's latest round-trip times in ms, oldest first, since this page opened. */
 export const roundTrips: Signal<ReadonlyMap<string, readonly number[]>> = signal(new Map());
-/** The open conversation: a group or, if "", friends and theirs. */
+/** The open conversation: a group's name, or "" for gossip among friends. */
 export const conversation: Signal<string> = signal('');
-/** What is not sent yet. */
+/** The unsent content of the composer. */
 export interface MessageDraft {
   readonly text: string;
   readonly files: readonly File[];
-  /** The message of ours that it changes. */
+  /** The id of the message that the draft edits. */
   readonly changes?: string;
 }
-/** By conversation. */
+/** The draft of each conversation. */
 export const drafts: Signal<Readonly<Record<string, MessageDraft>>> = signal({});
-/** Whose computer this page comes from, if it is a friend's. */
+/** On the friend page, the name of the inviter whose computer serves it. */
 export const hostName: Signal<string> = signal('');
-/** Somebody whose details are shown. */
+/** The id of the person in the details panel; "" for none. */
 export const person: Signal<string> = signal('');
-/** For those who do not see the picture. */
+/** The text of the live region for screen readers. */
 export const announcement: Signal<string> = signal('');
-/** Why the last command failed, in the node's words. */
+/** The latest error to show, such as the node's message for a failed command. */
 export const problem: Signal<string> = signal('');
 
 export const me: Signal<PageSnapshot['me'] | undefined> = signal(undefined);
 export const myId: ReadonlySignal<string> = computed(() => me.value?.id ?? '');
-/** Only pretend friends tell what is beyond them. */
+/** The friend graph beyond the user's friends. It is defined only during the demo. */
 export const demoGraph: ReadonlySignal<DemoGraph | undefined> = computed(() => all.value?.beyond);
 export const message: ReadonlySignal<MessageView | undefined> = computed(() => messages.value.get(shown.value));
 
 const names = computed(() => {
   const members = groups.value.flatMap((group) => group.people);
-  // A friend whose name has yet to come is called by the id. The group may know better.
+  // A friend who has announced no name is shown by id prefix. Skip those, so that a name from a group wins.
   const known = people.value.filter(({ id, name }) => !id.startsWith(name));
   const friends = known.flatMap(({ devices, name }) => devices.map((id) => ({ id, name })));
   return new Map([...members, ...(demoGraph.value?.people ?? []), ...friends].map(({ id, name }) => [id, name]));
 });
 const MAX_ACTIVITY = 200;
 const MAX_ROUND_TRIPS = 30;
-/** A message of ours that is younger was said just now. */
+/** A message of the user that is younger than this counts as just sent. */
 const NOW_MS = 2_000;
 
-/** @param device any of theirs */
+/** Finds the person who owns a device. */
 export function friendOf(device: string): PersonView | undefined {
   return people.value.find(({ devices }) => devices.includes(device));
 }
 
-/** Whether somebody is here: linked to us, or seen in a group through others. */
+/** Whether a person is online: linked to this node, or present in a shared group. */
 export function isUp({ devices, link }: PersonView): boolean {
   const seen = groups.value.flatMap(({ people }) => people).filter(({ online }) => online);
   return link !== undefined || seen.some(({ id }) => devices.includes(id));
@@ -110,7 +110,7 @@ export function applyUpdate(update: PageUpdate): void {
       return hopped(update.hop, conversation.value === '');
     case 'happening': {
       const { peer, text, isTrouble } = update.happening;
-      // It is about this node, so its user should see it wherever they are.
+      // An error without a peer concerns this node, so show it in every conversation.
       if (isTrouble && peer === undefined) problem.value = text;
       const others = activity.value.filter((one) => one.peer !== peer || one.text !== text);
       return void (activity.value = [...others, update.happening].slice(-MAX_ACTIVITY));
@@ -147,20 +147,22 @@ function applyMessage(incoming: MessageView): void {
   const latest = new Map(messages.value);
   upsertRecent(latest, incoming);
   messages.value = latest;
-  // A message of ours is shown already, and stays until the next one, whoever gets it later.
+  // The user's own message is shown already, so a late receipt must not bring it back to the graph.
   for (const hop of hopsOf(incoming).slice(before === undefined ? 0 : hopsOf(before).length))
     hopped(hop, isNew && !incoming.mine && isInOpenConversation(incoming));
   if (!isNew) return;
   announcement.value = `${incoming.mine ? 'You' : nameOf(incoming.from ?? '')}: ${incoming.text}`;
   if (!isInOpenConversation(incoming)) return;
-  // Our own is shown at once. Others wait for their turn.
+  // The user's own message is shown at once. Others wait for the playback.
   const isOurs = incoming.mine && Date.now() - incoming.at < NOW_MS;
   if (isOurs) person.value = '';
   const isFirst = shown.value === '' && (incoming.mine || incoming.group === undefined);
   if (isOurs || isFirst) show(incoming.id, false, isOurs);
 }
 
-/** In a group, a message of ours went to those who say that they have it, and that of somebody else came to us. */
+/**
+ * Derives hops for a group message: from the user to each member who sent a receipt, or from its author to the user.
+ */
 function hopsOf({ id: message, mine, from = '', group, fates }: MessageView): readonly HopView[] {
   if (group === undefined) return [];
   const ways = mine
@@ -187,18 +189,16 @@ function recordRoundTrips(now: readonly PersonView[]): void {
   roundTrips.value = new Map(next);
 }
 
-/**
- * Shows somebody's details, and keeps the message that they are about. "": back to the message, and to the next ones.
- */
+/** Opens a person's details, and pins the shown message. "" closes them, and follows new messages again. */
 export function selectPerson(id: string): void {
   [person.value, isHeld.value] = [id, id !== ''];
 }
 
-/** What carries out the user's commands: a node in another process, or in this tab. */
+/** Performs the user's commands, on a node in another process or in this tab. */
 export interface PageBackend {
   perform(command: PageCommand): Promise<unknown>;
   attach(group: string, file: File): Promise<Attachment>;
-  /** Where the browser finds a file of a group. It loads the file. */
+  /** Returns a URL from which the browser can load an attachment. */
   addressOf(group: string, attachment: Attachment): Promise<string>;
 }
 
@@ -217,12 +217,12 @@ export function addressOf(group: string, attachment: Attachment): Promise<string
   return backend.addressOf(group, attachment);
 }
 
-/** @throws Error with a message for the user */
+/** Sends a command to the node. @throws Error with a message for the user */
 export function ask(command: PageCommand): Promise<unknown> {
   return backend.perform(command);
 }
 
-/** Asks, and shows the user why it did not work. @returns whether it did */
+/** Sends a command, and shows its error if it fails. @returns whether it succeeded */
 export async function attempt(command: PageCommand): Promise<boolean> {
   problem.value = '';
   try {

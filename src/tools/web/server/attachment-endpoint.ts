@@ -1,4 +1,4 @@
-/** Gives a page the files of groups, and takes in those that the user sends. */
+/** The HTTP endpoints through which the web page downloads and uploads attachments. */
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { HearsayError } from '../../../base/errors.ts';
@@ -8,13 +8,15 @@ import { serveFile } from '../../../groups/files/streaming/serve-file.ts';
 import { HEADERS } from './static-files.ts';
 import type { PageSource } from '../page-protocol.ts';
 
-/** The header that says where the files are. */
+/** The response header that gives the page the download path. */
 export const FILES_HEADER = 'hearsay-files';
-/** Where the page sends them. */
+/** The URL prefix for uploads. */
 export const UPLOADS = '/files?';
 
 export class AttachmentEndpoint {
-  /** Browsers send no key with a request for a picture. So whoever knows this path has shown the key before. */
+  /**
+   * A capability URL for downloads, since `<img>` requests cannot carry the key. Only a page with the key learns it.
+   */
   readonly path: string = `/files/${randomBytes(16).toString('base64url')}?`;
   readonly #source: PageSource;
 
@@ -26,13 +28,13 @@ export class AttachmentEndpoint {
     return url.startsWith(this.path);
   }
 
-  /** @param url with the group and its attachment, see `addressOf` in page/remote.ts */
+  /** @param url its query names the group and the attachment; see `addressOf` in page/remote-node.ts */
   async download(url: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { group = '', ...given } = fieldsOf(url);
     const attachment = attachmentOf(given);
     if (attachment === undefined) return void response.writeHead(404, HEADERS).end();
     const { name, type } = attachment;
-    // What the page does not show is saved, and never opened here.
+    // Only media are served inline. Any other type is a download, and never opens in this origin.
     const isShown = /^(image|audio|video)\//.test(type);
     // RFC 8187 allows fewer characters than a URL does.
     const encoded = encodeURIComponent(name).replace(/['()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
@@ -42,7 +44,7 @@ export class AttachmentEndpoint {
     });
   }
 
-  /** @param url with the group, the name and the type */
+  /** @param url its query has the group, the file's name and its media type */
   async upload(url: string, request: IncomingMessage): Promise<Attachment> {
     if (Number(request.headers['content-length']) > MAX_FILE_BYTES)
       throw new HearsayError('HEARSAY_TOO_LARGE', {

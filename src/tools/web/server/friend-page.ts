@@ -1,6 +1,6 @@
 /**
- * The page for friends without hearsay: whoever opens it with an invite is a friend, in a browser tab, also on a phone.
- * It holds no key.
+ * Serves the friend page, which runs a node in the browser of an invited friend, also on a phone. The page is public,
+ * and holds no key.
  */
 import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
@@ -8,14 +8,15 @@ import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
 import { FRIEND_HEADERS, pageFiles } from './static-files.ts';
 import type { PageFile } from './static-files.ts';
 
-/** Tells our page from another one at the same address. */
+/** The path that is probed to tell the friend page from another site at the same address. */
 const OURS = '/friend.js';
 const ANSWER_MS = 2_000;
 
 let files: Promise<ReadonlyMap<string, PageFile>> | undefined;
 
 /**
- * Serves that page at the node's listening address, for the QR code of `showPage`.
+ * Serves the friend page at the node's listen address, for the QR code of `showPage`. A friend who opens it with an
+ * invite needs only a browser.
  * @example createNode({ dir, listen: 'ws://0.0.0.0:7700', transports: [wsTransport({ page: friendPage })] })
  */
 export function friendPage(request: WebRequest, response: WebResponse): void {
@@ -41,8 +42,8 @@ export function friendPage(request: WebRequest, response: WebResponse): void {
 }
 
 /**
- * Where friends find it: the first of the node's addresses that serves it. We ask, because an app may serve a page of
- * its own there.
+ * Returns the friend page's URL at the first of the node's addresses that serves it. It probes each address, because an
+ * app may serve its own page there.
  */
 export async function friendPageOf({ addresses }: Pick<HearsayNode, 'addresses'>): Promise<string | undefined> {
   for (const address of addresses) {

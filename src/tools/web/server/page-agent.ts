@@ -1,4 +1,4 @@
-/** Keeps the page's key, and tells the `hearsay` command where the page is. */
+/** An agent that persists the web page's access key, and gives the CLI the page's URL. */
 import { randomBytes } from 'node:crypto';
 import { save } from '../../../base/agent.ts';
 import type { Agent } from '../../../base/agent.ts';
@@ -7,7 +7,7 @@ import type { PageAddress } from '../../../node/control/port.ts';
 const KEY_BYTES = 16;
 export const KEY = '/key';
 
-/** The key stays the same as long as the node keeps its directory, so an open page goes on after a restart. */
+/** The key lasts as long as the node's directory, so an open page reconnects after a restart. */
 export function pageAgent(address: () => PageAddress | undefined): Agent {
   return {
     onInit: () => save('key', randomBytes(KEY_BYTES).toString('base64url')),

@@ -1,4 +1,6 @@
-/** Serves the page and its two endpoints: to this machine only, and to whoever has the key. */
+/**
+ * The web page's HTTP and WebSocket server. It listens on loopback only, and updates and commands need the access key.
+ */
 import { Buffer } from 'node:buffer';
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { EventEmitter } from 'node:events';
@@ -15,14 +17,14 @@ import type { PageUpdate, PageSource } from '../page-protocol.ts';
 
 export const MAX_PAGES = 64;
 export const MAX_COMMAND_BYTES: number = 16 * 1024;
-/** A page that reads too slowly is cut off. It connects again, and gets the latest. */
+/** A page with more unread bytes than this is disconnected. It reconnects, and gets a new snapshot. */
 const MAX_UNREAD_BYTES: number = 4 * 1024 * 1024;
 
 const HTTP_PORT = 80;
 
 type Refusal = readonly [status: number, text: string];
 
-/** Where lines for a page go. */
+/** The connection to one page: an HTTP response or a WebSocket. */
 interface UpdateSink {
   send(text: string): unknown;
   unreadBytes(): number;
@@ -32,15 +34,15 @@ interface UpdateSink {
 export interface PageServer {
   readonly port: number;
   /**
-   * A path that leads to the page once, and has no key. Other users of this machine can see with which address a
-   * browser starts. Only the newest works.
+   * Returns a single-use path that redirects to the page with its key. It is for starting a browser, whose command line
+   * other users of this machine can see. Only the newest ticket works.
    */
   newTicket(): string;
   close(): Promise<void>;
 }
 
 /**
- * @param key what a page must show to learn or do anything
+ * @param key the access key, which a page must present to read state or send commands
  * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
  */
 export async function serve(
@@ -56,9 +58,9 @@ export async function serve(
 
   const server = createServer((request, response) => void answer(request, response).catch(() => response.destroy()));
 
-  /** Why somebody may not ask at all. */
+  /** Refuses a request with a foreign `Host` or `Origin`. */
   function refusal({ headers: { host = '', origin } }: IncomingMessage): Refusal | undefined {
-    // Somebody else's name can point at this machine (DNS rebinding).
+    // A foreign host name can resolve to this machine (DNS rebinding).
     if (!hosts.has(host)) return [421, 'This page answers at 127.0.0.1 and localhost only.'];
     if (origin !== undefined && origin !== `http://${host}`) return [403, 'Only its own page may ask this node.'];
     return undefined;
@@ -116,7 +118,7 @@ export async function serve(
     server.listen(port, '127.0.0.1', resolve);
   });
   const { port: real } = server.address() as AddressInfo;
-  // Browsers leave out the port of http.
+  // Browsers omit port 80 from `Host`.
   for (const name of ['127.0.0.1', 'localhost']) hosts.add(real === HTTP_PORT ? name : `${name}:${real}`);
   const close = (): Promise<void> =>
     new Promise((resolve) => {
@@ -136,7 +138,7 @@ async function reply(response: ServerResponse, work: () => Promise<unknown>): Pr
   }
 }
 
-/** Tells pages everything, each until its connection closes. */
+/** Streams the snapshot and its updates to each page, until that page's connection closes. */
 class UpdateStreamer {
   readonly #source: PageSource;
   #pages = 0;
@@ -149,7 +151,7 @@ class UpdateStreamer {
     return this.#pages < MAX_PAGES ? undefined : [503, `${MAX_PAGES} pages are open already. Close one.`];
   }
 
-  /** @param isAsking wants to know only whether it may listen */
+  /** @param isAsking true for a HEAD request, which only checks whether the page would be accepted */
   answer(response: ServerResponse, isAsking: boolean): void {
     const refused = this.refusal();
     if (refused !== undefined) return end(response, ...refused);
@@ -176,8 +178,8 @@ class UpdateStreamer {
 }
 
 /**
- * Browsers keep only six connections to one address, but any number of WebSockets. They let a page send no header with
- * one, so the key comes as its subprotocol.
+ * Serves updates over WebSockets, because browsers allow only six HTTP connections per host. A page cannot set headers
+ * on a WebSocket, so the key comes as the subprotocol.
  */
 async function acceptSockets(
   server: Server,
@@ -195,9 +197,9 @@ async function acceptSockets(
       else verified(false, ...refused);
     },
   });
-  sockets.on('error', () => undefined); // The server's own, which `serve` reports.
+  sockets.on('error', () => undefined); // These are the HTTP server's errors, which `serve` reports.
   sockets.on('connection', (socket) => {
-    socket.on('error', () => undefined); // It closes, too.
+    socket.on('error', () => undefined); // A `close` event follows.
     streamer.stream(socket, {
       send: (text) => socket.send(text),
       unreadBytes: () => socket.bufferedAmount,
@@ -207,14 +209,14 @@ async function acceptSockets(
   return sockets;
 }
 
-/** Why somebody may not see or do what needs the key. */
+/** Checks the access key in constant time. @returns the refusal if it is wrong */
 function keyRefusal(given: string | undefined, expected: string): Refusal | undefined {
   const [bytes, wanted] = [Buffer.from(given ?? ''), Buffer.from(expected)];
   const isKey = bytes.length === wanted.length && timingSafeEqual(bytes, wanted);
   return isKey ? undefined : [401, 'Open the link that hearsay printed. The key is in it.'];
 }
 
-/** Puts a new ticket in the place of the last one. */
+/** Issues a new ticket, and invalidates the previous one. */
 function rotateTicket(tickets: Set<string>): string {
   const ticket = `/${randomBytes(16).toString('base64url')}`;
   tickets.clear();
@@ -222,7 +224,7 @@ function rotateTicket(tickets: Set<string>): string {
   return ticket;
 }
 
-/** `undefined` if it is too long. */
+/** Reads a request's body; `undefined` if it exceeds `MAX_COMMAND_BYTES`. */
 async function textIn(request: IncomingMessage): Promise<string | undefined> {
   const parts: Buffer[] = [];
   let bytes = 0;
@@ -242,7 +244,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** The cause of a failed handler says more than the failure. */
+/** Unwraps the error of a failed agent handler, whose cause is more specific. */
 function reasonOf(error: unknown): { readonly code?: string; readonly message: string } {
   return error instanceof HearsayError && error.code === 'HEARSAY_AGENT_FAILED' && error.cause instanceof Error
     ? error.cause

@@ -1,4 +1,4 @@
-/** `showPage`: puts together a node, its pretend friends and the page. */
+/** `showPage`: wires a node, the demo and the web page's server together. */
 import { isObservable } from 'rxjs';
 import { expectObject } from '../../../base/argument-checks.ts';
 import { expect } from '../../../base/errors.ts';
@@ -19,7 +19,7 @@ import { serve } from './serve.ts';
 import { DemoSwitch } from '../demo-switch.ts';
 import { DEFAULT_CHAT } from '../default-chat.ts';
 
-/** The same each time, so that an open page finds the node again after a restart. */
+/** The default port is fixed, so that an open page finds the node again after a restart. */
 const USUAL_PORT = 7780;
 const MAX_PORT = 65_535;
 
@@ -27,22 +27,24 @@ const MAX_PORT = 65_535;
 export interface PageOptions {
   /**
    * The app whose messages the page shows. What you write on the page comes to it as `app.poke('say', text)`.
-   * @defaultValue a talk among friends, as in `hearsay up --web`
+   * @defaultValue text gossip among friends, as in `hearsay up --web`
    */
   readonly app?: ShownApp;
-  /** @defaultValue 7780, or a free port if another program uses that */
+  /** The page's port on 127.0.0.1. @defaultValue 7780, or a free port if another program uses that */
   readonly port?: number;
   /** Begins with thirteen pretend friends, if you have no friend yet. @defaultValue false */
   readonly practise?: boolean;
 }
 
-/** A page that is open for browsers on this machine. */
+/** A web page that is being served to browsers on this machine. */
 export interface ShownPage extends AsyncDisposable {
-  /** Open it in a browser. Whoever has it can read everything, speak as you and make friends. */
+  /**
+   * The URL to open. It contains the access key: anybody who has it can read everything, write as you and add friends.
+   */
   readonly url: string;
-  /** @internal */
+  /** Returns the page's URL, and a new single-use URL without the key. @internal */
   newAddress(): PageAddress;
-  /** The node runs on. */
+  /** Stops serving the page. The node keeps running. */
   close(): Promise<void>;
 }
 
@@ -57,7 +59,7 @@ export interface ShownPage extends AsyncDisposable {
 export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
   check(node, options);
   const { port, practise = false } = options;
-  // With a given app, nothing waits before we listen to it: its first messages may be on their way.
+  // With a given app, nothing is awaited before subscribing to it, because its first messages may be in flight.
   const own =
     options.app === undefined
       ? await node.run(
@@ -67,7 +69,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       : undefined;
   const app = options.app ?? own!;
   const names = new DisplayNames(node);
-  // A tab can only take part in our own talk.
+  // The friend page runs only the default chat, so it is not offered for another app.
   const friendPage = async (): Promise<string | undefined> =>
     app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
   const source = new NodeSource({ node, app, names, frame: { canPractise: true }, friendPage });
@@ -98,7 +100,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       await end();
     };
     const origin = `http://127.0.0.1:${served.port}`;
-    // Behind the #, the key reaches no request, log or referrer.
+    // In the fragment, the key reaches no request, log or referrer.
     const url = `${origin}/#${key}`;
     newAddress = () => ({ url, urlOnce: origin + served.newTicket() });
     return { url, newAddress, close, [Symbol.asyncDispose]: close };

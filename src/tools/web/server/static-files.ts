@@ -1,8 +1,8 @@
-/** The files of the pages, as the build made them. */
+/** Loads the pages' built files, and defines their HTTP security headers. */
 import { readFile } from 'node:fs/promises';
 import { BUILT_PAGES } from '../../paths.ts';
 
-/** Nothing from elsewhere, nothing inline, in nobody's frame. */
+/** The base Content Security Policy: no foreign resources, no inline code, and no framing. */
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -19,7 +19,7 @@ export const HEADERS: Readonly<Record<string, string>> = {
   'Cross-Origin-Opener-Policy': 'same-origin',
 };
 
-/** A tab that is a node itself dials its friends, wherever they are, and has their files in memory. */
+/** The friend page's headers. Its node dials peers anywhere, and shows attachments from `blob:` URLs. */
 export const FRIEND_HEADERS: Readonly<Record<string, string>> = {
   ...SAFE,
   'Content-Security-Policy': `${POLICY}; img-src 'self' data: blob:; media-src 'self' blob:; connect-src 'self' ws: wss:`,
@@ -40,7 +40,7 @@ export interface PageFile {
   readonly body: Uint8Array;
 }
 
-/** @param name of the page, whose script and HTML have that name. @returns by path */
+/** @param name the base name of the page's script and HTML @returns the files, by URL path */
 export async function pageFiles(
   name: 'page' | 'friend',
   folder: URL = BUILT_PAGES,

@@ -1,4 +1,4 @@
-/** Files of a message: pictures, sound and films to look at, and others to save. */
+/** Renders a message's attachments: images, audio and video inline, and other files as downloads. */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Attachment } from '../../../../groups/files/attachment.ts';
@@ -6,7 +6,7 @@ import type { MessageView } from '../../page-protocol.ts';
 import { addressOf, problem, progress } from '../state.ts';
 import { bytes } from '../format.ts';
 
-/** As with files that load by themselves. */
+/** The largest image that loads without a click, the same as a group's limit for automatic downloads. */
 const MAX_PICTURE_BYTES: number = 16 * 2 ** 20;
 
 export function Attachments({
@@ -29,11 +29,11 @@ function AttachmentView({ of, group }: { readonly of: Attachment; readonly group
   const { file, name, size, type } = of;
   const { loadedBytes = 0, from = 0 } = progress.value.get(file) ?? {};
   const [kind] = type.split('/');
-  // People want to see a picture at once.
+  // Images load without a click.
   const [isWanted, want] = useState(kind === 'image' && size <= MAX_PICTURE_BYTES);
   const isHere = loadedBytes === size;
   const address = useAddress(group, of, isHere || isWanted);
-  // Browsers differ in the formats that they show.
+  // If this browser cannot decode the format, fall back to a download link.
   const [hasFailed, fail] = useState(false);
   const onError = (): void => fail(true);
   const link = (
@@ -77,7 +77,7 @@ function stateOf(size: number, loadedBytes: number, from: number, isWanted: bool
   return isWanted ? 'Nobody who has it is here. It comes when they are back.' : bytes(size);
 }
 
-/** Where the browser finds the file, once somebody wants to see it. */
+/** Returns an attachment's URL, which it requests only once `isWanted` is true. */
 function useAddress(group: string, of: Attachment, isWanted: boolean): string | undefined {
   const [address, found] = useState<string | undefined>();
   useEffect(() => {
@@ -93,7 +93,7 @@ function useAddress(group: string, of: Attachment, isWanted: boolean): string | 
         if (isOver) end();
         else found(one);
       },
-      // Its progress does not tell a full disk from an absent friend.
+      // Show the error, because the progress alone cannot tell a full disk from an offline sender.
       (error: Error) => void (isOver || (problem.value = error.message)),
     );
     return () => {

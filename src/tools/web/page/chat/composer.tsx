@@ -1,4 +1,4 @@
-/** What you write, for the open conversation. */
+/** The composer: the input for the open conversation's draft, with attachments and editing. */
 import { signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -28,7 +28,7 @@ function clear(group: string): void {
   drafts.value = { ...drafts.value, [group]: EMPTY };
 }
 
-/** Puts a message of ours into the line, to say it anew. */
+/** Loads one of the user's messages into the composer for editing. */
 export function startEditing({ id, text, group = '', isFixed }: MessageView): void {
   if (isFixed === true)
     return void (problem.value = 'The page shows only a part of this message, so it cannot change it.');
@@ -47,7 +47,7 @@ function add(files: Iterable<File>): void {
 async function submit(): Promise<void> {
   const group = conversation.value;
   const { text: written, files, changes } = draft();
-  // Whoever cannot see the files reads their names.
+  // Without a text, send the file names, for clients that cannot show attachments.
   const text = written.trim() || files.map(({ name }) => name).join(', ');
   if (text === '' || isBusy.value) return;
   if (text.length > MAX_TEXT)
@@ -59,7 +59,7 @@ async function submit(): Promise<void> {
   if (group === '' && config.value.hops === 0)
     return void (problem.value = 'Nobody heard that. Choose above who may, and say it again.');
   document.querySelector('.rows')?.scrollTo(0, 0);
-  // Somebody may have typed on meanwhile.
+  // Retain any text that the user typed while the message was being sent.
   const now = drafts.value[group] ?? EMPTY;
   const rest = now.text.startsWith(written) ? now.text.slice(written.length) : now.text;
   drafts.value = { ...drafts.value, [group]: { text: rest, files: now.files.filter((one) => !files.includes(one)) } };
@@ -85,7 +85,7 @@ function hint(): string {
 export function Composer(): VNode {
   const field = useRef<HTMLTextAreaElement>(null);
   useEffect(() => {
-    // On a phone, a keyboard would hide the picture.
+    // No autofocus on a touch screen, where the keyboard would hide the graph.
     if (document.activeElement === document.body && matchMedia('(pointer: fine)').matches) field.current!.focus();
   }, []);
   const { text, changes } = draft();
@@ -97,7 +97,7 @@ export function Composer(): VNode {
       startEditing(last);
     }
     if (event.key === 'Escape' && changes !== undefined) clear(conversation.value);
-    // Safari ends the composition before the Enter that confirms it, and marks that key only with this code.
+    // Safari ends an IME composition before the Enter that confirms it, and marks that key only with code 229.
     const isComposing = event.isComposing || (event as { readonly keyCode: number }).keyCode === 229;
     if (event.key !== 'Enter' || event.shiftKey || isComposing) return;
     event.preventDefault();
@@ -160,7 +160,7 @@ function FilePicker(): VNode {
   );
 }
 
-/** What goes with the text. */
+/** Shows the draft's attachments, or the notice that a message is being edited. */
 function DraftExtras(): VNode | null {
   const { files, changes } = draft();
   if (changes !== undefined)

@@ -1,4 +1,4 @@
-/** What was said in the open conversation, the oldest first. */
+/** The timeline: the tabs of all conversations, and the open one's messages, oldest first. */
 import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
 import { Attachments } from './attachments.tsx';
@@ -9,9 +9,9 @@ import { Proposals } from '../panels/roles.tsx';
 import { attempt, demoGraph, groups, hostName, nameOf, person, conversation } from '../state.ts';
 import { day, list, time } from '../format.ts';
 
-/** Who speaks again so soon needs no name, in ms. */
+/** The author's name is hidden on a message that follows their previous one within this time. */
 const RUN_MS: number = 5 * 60 * 1_000;
-/** Without the full stop of its sentence. */
+/** Matches a URL without the punctuation that follows it. */
 const LINK = /https?:\/\/[^\s<>"]*[^\s<>".,;:!?)]/g;
 
 export function Timeline(): VNode {
@@ -23,7 +23,7 @@ export function Timeline(): VNode {
       {conversations.value.length > 0 && <ConversationTabs />}
       <Proposals />
       {said.length > 0 && (
-        // Another conversation begins at its end, too.
+        // The key resets the scroll position, so that each conversation opens at its end.
         <div class="rows" key={conversation.value}>
           <ol onKeyDown={moveFocus}>
             {said.map((message, index) => (
@@ -106,13 +106,13 @@ function MessageRow({
   );
 }
 
-/** Stands in the row of a message that has files and no words. */
+/** Returns the caption of a message that has attachments and no text. */
 function aboutFiles(files: NonNullable<MessageView['files']>): string {
   const kind = files.every(({ type }) => type.startsWith('image/')) ? 'photo' : 'file';
   return files.length === 1 ? `A ${kind}` : `${files.length} ${kind}s`;
 }
 
-/** Below the message, since that is a button. */
+/** Renders a message's URLs below it, because the message is a button and cannot contain links. */
 function Links({ text }: { readonly text: string }): VNode | null {
   const links = [...new Set(text.match(LINK))].filter((link) => URL.canParse(link));
   if (links.length === 0) return null;
@@ -127,19 +127,19 @@ function Links({ text }: { readonly text: string }): VNode | null {
   );
 }
 
-/** Of ours: whether everybody in the group has said so. */
+/** Whether all other members have sent a receipt for this message of the user. */
 function isDeliveredToAll({ mine, group, fates }: MessageView): boolean {
   return mine && group !== undefined && fates.length > 0 && fates.every(({ state }) => state === 'has');
 }
 
-/** Between friends of friends, nobody knows who began. Only pretend ones tell. */
+/** Labels a message with its author. Gossip has no known author outside the demo, so it names the forwarding friend. */
 function speaker({ id, from, group }: MessageView): string {
   if (from === undefined) return '';
   if (group !== undefined) return nameOf(from);
   return demoGraph.value === undefined ? `${nameOf(from)} told you:` : nameOf(authorOf(id) || from);
 }
 
-/** The arrows go from message to message. */
+/** Moves the focus between messages with the arrow keys. */
 function moveFocus(event: KeyboardEvent): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   if (step === undefined) return;

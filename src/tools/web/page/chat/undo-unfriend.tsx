@@ -1,4 +1,4 @@
-/** Takes back the last removal of somebody, for a short while. */
+/** Removes a friend, and offers to undo that for ten seconds. */
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { attempt, selectPerson } from '../state.ts';

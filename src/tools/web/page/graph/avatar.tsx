@@ -1,14 +1,14 @@
-/** One person in the picture. */
+/** One person's circle and label in the graph. */
 import type { VNode } from 'preact';
 import type { GraphLayout, Spot } from './layout.ts';
 import { othersIn } from '../conversations.ts';
 import { demoGraph, friendOf, groups, isUp, selectPerson, myId, nameOf, person, conversation } from '../state.ts';
 import { heat, times } from '../format.ts';
 
-/** You, a friend, a friend of a friend, and so on. */
+/** The radius in px for each ring: the user, friends, friends of friends, and so on. */
 const RADII = [34, 21, 15, 11, 9];
 const INITIAL_PX = 14;
-/** Past this room, there is some for a word beside the name. */
+/** In the vertical layout, a status note beside the name needs more room than this. */
 const NOTE_PX = 100;
 const LETTER_PX = 8;
 const MIN_LETTERS = 5;
@@ -17,7 +17,7 @@ export function radiusOf(ring: number, room: number): number {
   return Math.min(RADII[ring] ?? 8, ring === 0 ? Infinity : Math.max(6, room / 2.2));
 }
 
-/** A word for the class, and one for people. */
+/** Returns a person's state as a CSS class, and as a note for the label. */
 function stateOf(id: string): readonly [state: string, note: string] {
   if (id === myId.value) return ['me', ''];
   const member = groups.value.find(({ name }) => name === conversation.value)?.people.find((one) => one.id === id);
@@ -28,7 +28,7 @@ function stateOf(id: string): readonly [state: string, note: string] {
   return isUp(known) ? ['up', ''] : ['away', ' is away'];
 }
 
-/** Names that lie on top of each other say nothing. @param room in px */
+/** Truncates a name so that labels do not overlap. @param room in px */
 function shortened(name: string, room: number): string {
   const letters = [...name];
   const most = Math.max(MIN_LETTERS, Math.floor(room / LETTER_PX));
@@ -39,7 +39,7 @@ interface AvatarProps {
   readonly id: string;
   readonly spot: Spot;
   readonly where: GraphLayout;
-  /** The hops that the message has left there, if it got there. */
+  /** The hops that the shown message has left at this person; `undefined` if it has not arrived. */
   readonly left: number | undefined;
 }
 

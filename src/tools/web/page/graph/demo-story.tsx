@@ -1,4 +1,4 @@
-/** After your first message: how it got to somebody whom you have never met, and what to do next. */
+/** The demo's explanation of how the user's message reached a stranger, with the next steps. */
 import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
 import { inviting } from '../panels/invite.tsx';
@@ -6,7 +6,7 @@ import { authorOf, pathTo } from './playback.ts';
 import { savePicture } from './save-picture.ts';
 import { demoGraph, messages, nameOf, problem } from '../state.ts';
 
-/** @param message an answer @returns `null` if it is none */
+/** Renders nothing unless `message` comes from a stranger who received the user's previous message. */
 export function DemoStory({ message }: { readonly message: MessageView }): VNode | null {
   const speaker = authorOf(message.id);
   const asked = [...messages.value.values()].findLast(({ mine, at }) => mine && at <= message.at);

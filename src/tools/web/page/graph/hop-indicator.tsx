@@ -1,9 +1,9 @@
-/** The hops that a message has left: ●●○ */
+/** Shows the hops that a message has left as dots: ●●○ */
 import type { VNode } from 'preact';
 import { config } from '../state.ts';
 import { times } from '../format.ts';
 
-/** More would not fit into a line. */
+/** More dots would not fit into a line, so a number replaces them. */
 const MAX_DOTS = 5;
 
 export function HopIndicator({ left }: { readonly left: number }): VNode {

@@ -1,22 +1,22 @@
 /**
- * Where everybody stands: you at one side, then your friends, then theirs, like a sound that goes out. On a narrow
- * screen it goes down. The same people stand in the same places each time.
+ * A deterministic radial tree layout for the friend graph: the user at one side, then one ring for each hop. The rings
+ * run left to right, or top to bottom on a narrow screen.
  */
 export interface Spot {
   readonly x: number;
   readonly y: number;
-  /** Hops from you. */
+  /** The distance from the user, in hops. */
   readonly ring: number;
 }
 
 export interface GraphLayout {
   readonly spots: ReadonlyMap<string, Spot>;
-  /** One for each hop: its outline, and where its name stands. */
+  /** For each ring: the SVG path of its outline, and the position of its label. */
   readonly waves: readonly { readonly path: string; readonly x: number; readonly y: number }[];
-  /** Room for one person across, in px. */
+  /** The space for one person along a ring, in px. */
   readonly room: number;
   readonly isDown: boolean;
-  /** Names stand beside people, because there is no room below. */
+  /** Whether labels go beside the avatars, because there is no room below. */
   readonly isTight: boolean;
 }
 
@@ -26,13 +26,13 @@ export interface GraphInput {
   readonly ties: readonly (readonly [string, string])[];
 }
 
-/** Up to this width, in px, a picture goes down. */
+/** Below this width in px, the layout is vertical. */
 export const NARROW = 620;
-/** With less room than this, no name fits below. */
+/** The space that a label below an avatar needs. */
 const NAME_PX = 44;
-/** A friend stands larger than a friend of a friend. */
+/** The minimum share of space for a friend, relative to a more distant person. */
 const FRIEND_WEIGHT = 1.2;
-/** Between two hops, where the next wave begins. */
+/** The offset of a ring's outline beyond its people, in hops. */
 const BETWEEN = 0.42;
 
 export interface HopTree {
@@ -41,12 +41,12 @@ export interface HopTree {
 }
 
 type Point = Omit<Spot, 'ring'>;
-/** @param across from -1 to 1 */
+/** Maps a ring and a position along it to a point. @param across from -1 to 1 */
 type Projection = (ring: number, across: number) => Point;
 
 /**
- * @param minRings hops that have room, even if nobody stands there
- * @param columns in which friends stand, if one has no room for all
+ * @param minRings the rings to reserve space for, even if they are empty
+ * @param columns the columns over which to spread the friends, if one is too short
  */
 export function layOut(
   crowd: GraphInput,
@@ -76,7 +76,7 @@ function placeOn(isDown: boolean, width: number, height: number, rings: number, 
   const [length, breadth, start, end] = isDown ? [height, width, 44, 44] : [width, height, 54, 62];
   const step = (length - start - end) / (rings - 0.12);
   return (ring, across) => {
-    // The waves are bent, since sound is.
+    // Curve the rings, like sound waves.
     const along = ring === 0 ? start : start + step * (ring - 0.12) - step * 0.2 * across ** 2;
     const aside = breadth / 2 + across * (breadth / 2 - edge) + (isDown ? 0 : 6);
     return isDown ? { x: aside, y: along } : { x: along, y: aside };
@@ -98,7 +98,7 @@ function spotsOf(
   const spots = new Map<string, Spot>();
   const put = (one: string, from: number, to: number): void => {
     const ring = ringOf.get(one)!;
-    // The outermost stand at the very edge.
+    // Stretch the positions, so that the outermost people are at the edges.
     const across = Math.max(-1, Math.min(1, ((from + to) / 2) * (1 + 1 / leaves)));
     spots.set(one, { ...place(ring, ring === 0 ? 0 : across), ring });
     let next = from;
@@ -139,7 +139,7 @@ function wavesOf(
     const points = Array.from({ length: 33 }, (_each, point) => place(index + 1 + BETWEEN, (point / 16 - 1) * 2));
     const line = points.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
     const middle = place(index + 1 + BETWEEN, 0);
-    // The last one may lie outside.
+    // The last ring's outline may lie outside the frame.
     const path = (isDown ? middle.y > height : middle.x > width)
       ? ''
       : isDown
@@ -149,7 +149,7 @@ function wavesOf(
   });
 }
 
-/** How many hops away everybody is, and through whom. */
+/** Builds the breadth-first tree from the user: each person's distance and children. */
 export function treeOf({ me, friends, ties }: GraphInput): HopTree {
   const near = new Map<string, string[]>([[me, [...friends]]]);
   for (const [a, b] of [...ties, ...ties.map(([a, b]) => [b, a] as const)]) near.set(a, [...(near.get(a) ?? []), b]);

@@ -1,4 +1,4 @@
-/** The picture: you, the people around you, and a message on its way. */
+/** The SVG graph of the user and their friends, with the shown message's propagation. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { PersonView } from '../../page-protocol.ts';
@@ -24,7 +24,7 @@ import {
 } from '../state.ts';
 import { heat } from '../format.ts';
 
-/** Before there is anybody, the picture hints at what it will be. */
+/** Placeholder nodes, drawn while the user has no friends. */
 const GHOSTS = {
   friends: ['ghost-1', 'ghost-2', 'ghost-3'],
   ties: [
@@ -37,16 +37,15 @@ const GHOSTS = {
   ],
 } as const;
 const RINGS = ['your friends', 'their friends', 'and theirs'];
-/** Room for one person with a name, in px: on a wide picture names can stand beside. */
+/** The space for one person with a label. In the wide layout, labels can go beside the avatars. */
 const PERSON_PX = { wide: 26, narrow: 54 };
 const MIN_PEOPLE = 5;
-/** Between two columns of a crowd, in px. */
+/** The distance between two columns of friends. */
 const COLUMN_PX = 150;
 const NO_TIES: readonly (readonly [string, string])[] = [];
-/** Before anything is measured. */
+/** The frame's size in px until it has been measured. */
 const FIRST_SIZE = [860, 440] as const;
 
-/** Somebody in the picture. */
 type GraphPerson = Pick<PersonView, 'id' | 'relation'> & {
   readonly isHere: boolean;
   readonly via?: string | undefined;
@@ -126,7 +125,7 @@ function useSize(frame: { readonly current: HTMLElement | null }): readonly [num
   return size;
 }
 
-/** The members of the group that the message belongs to, or everybody we know. Friends stand together. */
+/** Lists the open group's other members, or else all known peers with the online ones first. */
 function peopleShown(): readonly GraphPerson[] {
   const members = groups.value.find(({ name }) => name === conversation.value)?.people;
   if (members !== undefined)
@@ -137,7 +136,7 @@ function peopleShown(): readonly GraphPerson[] {
     .map((one) => ({ id: one.id, relation: one.relation, isHere: isUp(one), via: one.link?.via }));
 }
 
-/** Those who are here come first, and whoever told us the message is among them. */
+/** Picks the `most` people to draw: online ones first, and always the sender of the shown message. */
 function chosenFrom(crowd: readonly GraphPerson[], most: number): readonly GraphPerson[] {
   const sorted = [...crowd].sort((a, b) => Number(b.isHere) - Number(a.isHere));
   const sender = sorted.findIndex(({ id }) => id === message.value?.from);
@@ -172,7 +171,7 @@ function Waves({ where: { waves, isDown } }: { readonly where: GraphLayout }): V
   );
 }
 
-/** Hops that are under way or done. */
+/** Animates the shown message's hops that have started. */
 function HopAnimations({
   where,
   friends,
@@ -215,7 +214,7 @@ function Avatars({ where }: { readonly where: GraphLayout }): VNode {
     warms(from, hops + 1);
     if (!isCopy) warms(to, hops);
   }
-  // You are drawn last, above all lines.
+  // Draw the user last, so that this avatar is on top.
   const spots = [...where.spots].reverse();
   return (
     <>
@@ -230,7 +229,7 @@ function Avatars({ where }: { readonly where: GraphLayout }): VNode {
   );
 }
 
-/** A node knows nothing of the friends of its friends, but that a message may go on to them. */
+/** Draws rays from a friend to hint that the message travels on, since a node does not know its friends' friends. */
 function Onward({
   spot,
   where,
@@ -240,7 +239,7 @@ function Onward({
   readonly where: GraphLayout;
   readonly left: number;
 }): VNode | null {
-  if (where.isTight) return null; // A name stands there.
+  if (where.isTight) return null; // The label occupies that space.
   const [length, spread] = where.isDown ? [60, Math.min(26, where.room / 3)] : [130, 34];
   const rays = [-1, 0, 1].map((side) =>
     where.isDown
@@ -266,7 +265,7 @@ function EmptyState(): VNode {
   );
 }
 
-/** A carried link bends towards the friend who carries it, if we know who that is. */
+/** Returns an edge's SVG path. A relayed link curves towards its relay, if that is known. */
 function edgePath({ spots }: GraphLayout, from: string, to: string, via?: string): string {
   const [a, b, middle] = [spots.get(from), spots.get(to), spots.get(via ?? '')];
   if (a === undefined || b === undefined) return '';

@@ -1,36 +1,34 @@
-/**
- * Which message the picture shows, and how far it has got there. It plays slower than it was: one hop after another.
- */
+/** Chooses the message that the graph shows, and replays its hops in slow motion. */
 import { batch, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import type { HopView } from '../../page-protocol.ts';
 
 export const shown: Signal<string> = signal('');
-/** The user chose it, so a new one does not take its place. */
+/** Whether the user has pinned the shown message, so that a new one does not replace it. */
 export const isHeld: Signal<boolean> = signal(false);
-/** Hops of the shown message that are under way or done. */
+/** The shown message's hops whose animation has started. */
 export const drawn: Signal<readonly HopView[]> = signal([]);
 
 const FLIGHT_MS = 520;
-/** How long a message is shown before the next one: until it has arrived. People do not wait for each other. */
+/** The minimum display time of a message: just long enough for its animation, since real chats move fast. */
 const SHOWN_MS = 800;
-/** Pretend friends do: there is time to read it and, if it is ours, who did not get it. */
+/** The display time in the demo: long enough to read the message and, for the user's own, its delivery states. */
 const PRACTICE_MS = 3_500;
 const PRACTICE_OURS_MS = 5_000;
-/** Messages whose hops we remember: a few more than the page lists. */
+/** The most messages whose hops are retained: somewhat more than the page lists. */
 const MAX_TRACKED_MESSAGES = 300;
 
 const hopsByMessage = new Map<string, HopView[]>();
-/** When the shown message gets to each peer. */
+/** The time at which the animation of the shown message reaches each peer. */
 let arrivals = new Map<string, number>();
 let timers: ReturnType<typeof setTimeout>[] = [];
 let next: ReturnType<typeof setTimeout> | undefined;
 let shownUntil = 0;
 let isPractice = false;
-/** The shown message is ours. */
+/** Whether the user has just sent the shown message. */
 let isOurs = false;
 
-/** Plays the way of a message, from its start. */
+/** Shows a message, and replays its hops from the start. */
 export function show(id: string, hold = false, ours = false): void {
   for (const timer of [...timers, next]) clearTimeout(timer);
   isOurs = ours;
@@ -46,7 +44,7 @@ function displayMs(): number {
   return isOurs ? PRACTICE_OURS_MS : PRACTICE_MS;
 }
 
-/** @param practises the friends are pretend ones */
+/** Replaces all hops with those of a snapshot. @param practises whether the demo is running */
 export function reset(hops: readonly HopView[], practises: boolean): void {
   isPractice = practises;
   hopsByMessage.clear();
@@ -54,20 +52,20 @@ export function reset(hops: readonly HopView[], practises: boolean): void {
 }
 
 /**
- * A message went on. If it is a new one, it is shown when the last one has had its time.
- * @param isOpen its conversation is on the screen
+ * Records a hop. The first hop of a new message shows that message, after the current one's display time.
+ * @param isOpen whether the message's conversation is open
  */
 export function hopped(hop: HopView, isOpen: boolean): void {
   const isNew = note(hop);
   if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
-  // A pretend friend's answer to us stays until the user goes on.
+  // In the demo, an answer to the user stays pinned.
   const isAnswer = isPractice && isOurs;
   next = setTimeout(() => !isHeld.value && show(hop.message, isAnswer), Math.max(0, shownUntil - Date.now()));
 }
 
-/** Those through whom a message went to a peer, from the one who said it. Empty if it did not get there. */
+/** Returns the path of a message's first copy from its author to a peer; empty if the peer did not receive it. */
 export function pathTo(id: string, peer: string): readonly string[] {
   const sender = new Map(
     (hopsByMessage.get(id) ?? []).flatMap((hop) => (hop.isCopy ? [] : [[hop.to, hop.from] as const])),
@@ -78,7 +76,7 @@ export function pathTo(id: string, peer: string): readonly string[] {
   return way.length > 1 ? way : [];
 }
 
-/** Who said it, if we know of all its hops. */
+/** Returns the sender of the hop with the most hops left, which is the author if all hops are known. */
 export function authorOf(id: string): string {
   const way = hopsByMessage.get(id) ?? [];
   return (

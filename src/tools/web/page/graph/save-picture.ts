@@ -1,4 +1,4 @@
-/** A picture of how far a message went, to keep or to show around. The page makes it, and nobody else gets it. */
+/** Exports a message's propagation as a PNG. The image is drawn in the browser, and sent nowhere. */
 import type { MessageView } from '../../page-protocol.ts';
 import { layOut } from './layout.ts';
 import { pathTo } from './playback.ts';
@@ -6,14 +6,14 @@ import { demoGraph, myId, nameOf, people } from '../state.ts';
 import { times } from '../format.ts';
 
 const [WIDTH, HEIGHT] = [1_200, 630];
-/** Room for the words above and below. */
+/** The margins for the captions, in px. */
 const [TOP, BOTTOM] = [130, 70];
 const SCALE = 2;
 const [GROUND, INK, SOFT, LINE, HOT] = ['#0c151c', '#e6eef3', '#9db1bf', '#2a3d4b', '#ffb431'];
 
 type Attributes = Readonly<Record<string, string | number>>;
 
-/** Elements keep what people wrote as text. */
+/** Creates an SVG element. Strings become text nodes, so a message cannot inject markup. */
 function draw(name: string, attributes: Attributes, ...inside: readonly (Node | string)[]): Element {
   const element = document.createElementNS('http://www.w3.org/2000/svg', name);
   for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, String(value));

@@ -1,4 +1,4 @@
-/** What is being said, beside the one who said it. */
+/** The speech bubble with the shown message's text, beside its sender in the graph. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { radiusOf } from './avatar.tsx';
@@ -19,23 +19,23 @@ interface Placement {
   readonly y: number;
   readonly width: number;
   readonly side: Side;
-  /** Where its tail is, from its own corner. */
+  /** The offset of the bubble's tail from its corner, in px. */
   readonly tail: number;
-  /** How much it hides. */
+  /** The penalty for covering avatars, leaving the frame, or using a less preferred position. */
   readonly cost: number;
 }
 
 const PADDING = 28;
 const TAIL = 14;
-/** Room that a name takes beside a person. */
+/** The width of a label beside an avatar. */
 const NAME_PX = 90;
-/** Half of a name that stands below. */
+/** Half the width of a label below an avatar. */
 const NAME_HALF_PX = 18;
 const SIDES: readonly Side[] = ['above', 'below', 'before', 'after'];
-/** Past this it hides a friend, and goes soon. */
+/** A bubble with a higher cost covers a friend, so it fades early. */
 const BRIEF_COST = 3;
 
-/** Stands where it hides the fewest people. */
+/** Renders the bubble at the position that covers the fewest people. */
 export function Bubble({ text, origin, where, width, height }: BubbleProps): VNode {
   const own = useRef<HTMLDivElement>(null);
   const [place, put] = useState<Placement>({ x: -999, y: 0, width: 0, side: 'above', tail: 0, cost: 0 });
@@ -64,21 +64,21 @@ export function Bubble({ text, origin, where, width, height }: BubbleProps): VNo
   );
 }
 
-/** Balanced lines are shorter than the box that they were balanced in. */
+/** Measures the text itself, because balanced lines are narrower than their box. */
 function sizeOf(bubble: HTMLElement): readonly [number, number] {
   const { width } = bubble.style;
   bubble.style.width = '';
   const range = document.createRange();
   range.selectNodeContents(bubble.firstChild!);
-  // It grows while it is measured.
+  // Correct for the bubble's scale animation, which runs during the measurement.
   const grown = bubble.getBoundingClientRect().width / bubble.offsetWidth;
   const size = [Math.ceil(range.getBoundingClientRect().width / grown) + PADDING, bubble.offsetHeight] as const;
-  // If that is what it was, Preact leaves it.
+  // Restore the width, because Preact does not reapply a style whose value is unchanged.
   bubble.style.width = width;
   return size;
 }
 
-/** @param shift how much of it lies before its speaker */
+/** @param shift the bubble's offset from its speaker, as a share of its own size */
 function placeAt(
   side: Side,
   shift: number,

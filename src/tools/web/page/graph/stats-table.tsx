@@ -1,4 +1,4 @@
-/** The picture again, as a table, with figures and what happened to connections. For the curious, so it is folded. */
+/** The graph's data as a collapsed table, with each peer's metrics and the activity log. */
 import type { VNode } from 'preact';
 import type { ActivityEntry, PersonView } from '../../page-protocol.ts';
 import { all, activity, selectPerson, nameOf, people, person, roundTrips } from '../state.ts';
@@ -102,7 +102,7 @@ function Count({ of }: { readonly of: number }): VNode {
   return <td class={of === 0 ? 'nil' : ''}>{count(of)}</td>;
 }
 
-/** The latest round trips, as a small line. */
+/** Draws a peer's latest round-trip times. */
 function Sparkline({ values }: { readonly values: readonly number[] }): VNode | null {
   const latest = values.at(-1);
   if (latest === undefined) return null;

@@ -1,4 +1,4 @@
-/** Somebody's details, and first of all: did they hear the message? */
+/** The details panel for a person: whether they received the shown message, their link, and actions on them. */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Role } from '../../../../groups/group.ts';
@@ -94,7 +94,7 @@ export function AboutPerson({ of }: { readonly of: PersonView }): VNode {
   );
 }
 
-/** A member of the open group who is no friend: a guest, or somebody whom another member let in. */
+/** The panel for a member of the open group who is no friend: a guest, or somebody whom another member admitted. */
 export function AboutMember({ id }: { readonly id: string }): VNode {
   const of = { devices: [id], name: nameOf(id) };
   return (
@@ -135,7 +135,10 @@ function Mute({ of: { devices, name } }: { readonly of: Member }): VNode | null 
   );
 }
 
-/** Being friends and being in a group are two things. Asks first, since there is no way back without an invite. */
+/**
+ * Removes a member from the open group, which is separate from friendship. It asks first, since returning needs an
+ * invite.
+ */
 function Membership({ of: { devices, name, relation } }: { readonly of: Member }): VNode | null {
   const [isSure, beSure] = useState(false);
   const [unheard, warn] = useState<readonly string[]>([]);
@@ -224,7 +227,7 @@ function connectionText(of: PersonView): string {
   return `connected through ${link.via === '' ? 'a friend' : nameOf(link.via)}, who cannot read it`;
 }
 
-/** One click answers: why did this one not hear it? */
+/** Shows whether a peer received the shown gossip message, and if not, why. */
 function DeliveryStatus({ peer }: { readonly peer: string }): VNode | null {
   const fate = message.value?.group === undefined ? message.value?.fates.find((one) => one.peer === peer) : undefined;
   if (fate === undefined || all.value === undefined) return null;

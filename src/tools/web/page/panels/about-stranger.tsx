@@ -1,4 +1,4 @@
-/** Somebody whom you have never met: how far is it, and do they hear you? Only pretend friends show so many. */
+/** The details panel for a stranger in the demo: their distance in hops, and whether messages reach them. */
 import type { VNode } from 'preact';
 import { treeOf } from '../graph/layout.ts';
 import { attempt, demoGraph, config, selectPerson, myId, nameOf, people } from '../state.ts';

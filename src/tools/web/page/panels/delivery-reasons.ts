@@ -1,13 +1,13 @@
-/** Why somebody did not hear a message, in a sentence, and what to do about it. */
+/** Maps a delivery state to a sentence on why a peer has not received a message, and to a remedy. */
 import type { DeliveryView } from '../../page-protocol.ts';
 
 export interface DeliveryReason {
-  /** After one name, and after several. */
+  /** The text after a single name. `several` is its plural. */
   readonly one: string;
   readonly several: string;
-  /** What the user can do about it. */
+  /** The action that the page offers: add the peer, or raise `hops` from 0. */
   readonly remedy?: 'add' | 'speak';
-  /** It may still come. */
+  /** Set if the message may still be delivered. */
   readonly isWaiting?: true;
 }
 
@@ -63,7 +63,7 @@ const AWAY: DeliveryReason = {
 };
 const SOON: DeliveryReason = { one: 'gets it in a moment', several: 'get it in a moment', isWaiting: true };
 
-/** `undefined` if the peer has it, or it is on its way. */
+/** Returns `undefined` unless the message is waiting, refused, or held for an offline peer. */
 export function reasonOf({ state, reason }: DeliveryView): DeliveryReason | undefined {
   if (state === 'away') return AWAY;
   if (state !== 'waiting' && state !== 'refused') return undefined;

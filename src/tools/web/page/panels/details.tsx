@@ -1,4 +1,4 @@
-/** How a message came here, where it went, and why somebody did not hear it. */
+/** The details panel: the selected person, or else the shown message's origin and delivery states. */
 import type { VNode } from 'preact';
 import type { DeliveryView, MessageView } from '../../page-protocol.ts';
 import { autoGroupCreatedMs } from '../../default-chat.ts';
@@ -85,7 +85,10 @@ function Origin({ message: { mine, from, group, at, hops } }: { readonly message
   );
 }
 
-/** What a friend says has all but one of its hops left, if they chose as many as we did. Nobody knows who began. */
+/**
+ * Guesses whether a friend forwarded a message or wrote it. Gossip has no author, so this assumes that the friend's
+ * `hops` equals the user's.
+ */
 function isPassedOn(hops: number): boolean {
   return hops < config.value.hops - 1;
 }
@@ -139,7 +142,7 @@ function reasonsIn(fates: readonly DeliveryView[]): readonly (readonly [Delivery
   return [...found];
 }
 
-/** In a large group, members do not tell each other what they have. */
+/** Lists a group message's delivery states. A large group has no receipts, so its online members are only `here`. */
 function Members({ message: { fates } }: { readonly message: MessageView }): VNode {
   const [has, here, away] = [withState(fates, 'has'), withState(fates, 'here'), withState(fates, 'away')];
   return (

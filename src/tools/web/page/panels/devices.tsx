@@ -1,4 +1,4 @@
-/** The user's devices: one more, or one less. */
+/** The list of the user's devices, with linking a new one and removing a lost one. */
 import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
@@ -14,7 +14,7 @@ const lost = signal<Device | undefined>(undefined);
 const told = signal('');
 
 interface DevicesProps {
-  /** Does something, and shows why it failed. */
+  /** Runs an action, and shows its error if it fails. */
   readonly attempt: (work: () => Promise<unknown>) => Promise<boolean>;
   readonly isBusy: boolean;
 }
@@ -79,7 +79,7 @@ function Link({ of: { link: text, page, isLocal } }: { readonly of: Invitation }
   );
 }
 
-/** Asks first. Removing it at once may lose what nobody else has yet. */
+/** Confirms the removal of a lost device. Forcing it may lose messages that have not been replicated. */
 function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readonly device: Device }): VNode {
   const remove = (now: boolean) => async (): Promise<void> => {
     const still = (await ask({ do: 'lose', device: id, now })) as readonly StillThere[];
@@ -102,12 +102,12 @@ function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readon
   );
 }
 
-/** Another device has the link. Stands over everything until the user has answered. */
+/** A modal dialog that asks the user to confirm a device which has used the device link. */
 export function Newcomer(): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const { newcomer } = me.value ?? {};
   useEffect(() => {
-    // It may be open, with the question about another one.
+    // The dialog may still be open for another device.
     dialog.current!.close();
     if (newcomer !== undefined) dialog.current!.showModal();
   }, [newcomer?.code]);

@@ -1,4 +1,4 @@
-/** A window over the page. Escape closes it, and the keyboard stays inside. */
+/** A modal dialog. Escape closes it, and it traps the keyboard focus. */
 import type { Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ComponentChildren, VNode } from 'preact';

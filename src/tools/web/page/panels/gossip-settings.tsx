@@ -1,10 +1,10 @@
-/** The config as a sentence. Each choice counts at once. */
+/** The gossip config as an editable sentence. Each change applies at once. */
 import type { VNode } from 'preact';
 import type { Whos } from '../../../../wrapper/config.ts';
 import { attempt, config } from '../state.ts';
 
 const MAX_HOPS = 15;
-/** By hops. Farther ones are counted. */
+/** The wording for each value of `hops`. Higher values are shown as a number. */
 const REACHES = ['nobody', 'your friends', 'your friends and theirs', 'your friends, theirs, and theirs'];
 const AUDIENCES = [
   ['mutuals', 'friends'],
@@ -12,11 +12,11 @@ const AUDIENCES = [
   ['anybody', 'anybody'],
 ] as const;
 
-/** For browsers that do not fit a choice to its text by themselves. */
+/** Gives CSS the text's length, for browsers that do not size a `<select>` to its content. */
 const fitting = (text: string): { readonly '--letters': number } => ({ '--letters': text.length });
 const reachOf = (hops: number): string => REACHES[hops] ?? `people ${hops} steps away`;
 
-/** An app may have chosen an audience that the page does not offer. Then that one is listed, too. */
+/** Lists the options for `hear` or `tell`, including an app's current policy that the page does not offer. */
 function choicesFor(audience: Whos): {
   readonly value: string;
   readonly text: string;

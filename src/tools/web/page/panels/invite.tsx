@@ -1,4 +1,4 @@
-/** Invites: a code for a phone, and a link for everybody else. */
+/** The invite dialog: creates an invite as a link and a QR code, and accepts a friend's invite. */
 import { computed, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -16,36 +16,39 @@ const invitation = signal<Invitation | undefined>(undefined);
 const problem = signal('');
 const isCopied = signal(false);
 const isBusy = signal(false);
-/** In place of a group: a friendship alone. No group can be called that. */
+/** The value of `targetGroup` for a friendship without a group. It is no valid group name. */
 const FRIENDSHIP = '\n';
 const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link that works while you are here.';
-/** The group that the invite is for. "": a new one. */
+/** The group that the user chose for the invite; "" for a new group. */
 const chosen = signal<string | undefined>(undefined);
-/** Next to an app of the user's own, the page makes no groups. */
+/** The default target is a new group, or only a friendship if the page shows the user's own app. */
 const targetGroup = computed(() => chosen.value ?? (all.value?.app === DEFAULT_CHAT.app ? '' : FRIENDSHIP));
-/** What the shown link is for, as long as nobody has it. So whoever closes the dialog gets the same one again. */
+/** The options of the shown link while it has not been copied or used. Reopening the dialog then reuses the link. */
 let unused = '';
 /** How many people the invite is for. */
 const people = signal(1);
 /** Whether those who join the group become friends, too. */
 const befriends = signal(true);
 const isForGuests = computed(() => !befriends.value && targetGroup.value !== FRIENDSHIP);
-/** The others in all groups. A guest shows nowhere else. */
+/** The other members of all groups. A guest who joins appears only here, not among the friends. */
 const members = computed(() =>
   groups.value.flatMap(({ name, people: inside }) =>
     inside.flatMap(({ id, me }) => (me ? [] : { group: name, key: `${id} ${name}` })),
   ),
 );
-/** Whether the other members may let the friend in, too, if the group has any. */
+/** Whether the user wants an invite that other members can honour, too. */
 const wantsAnyMember = signal(true);
 const hasOthers = computed(() => members.value.some(({ group }) => group === targetGroup.value));
 const isForAnyMember = computed(() => wantsAnyMember.value && hasOthers.value);
-/** Counts the user's choices, so that a link for an earlier one is not shown. */
+/** Counts requests for a link, so that the answer to a superseded one is dropped. */
 let requests = 0;
-/** Whether the link waits for a press of its button. */
+/** Whether the link is made only when the user presses its button. */
 const isOnRequest = signal(false);
 
-/** @param isAsked A link for any member takes places in the group, so it is not made at each change of a field. */
+/**
+ * Makes the link for the current options.
+ * @param isAsked whether the user pressed the button. A link for any member uses up grants, so it is made only then
+ */
 async function prepare(isAsked = false): Promise<void> {
   const [group, count, guests, anyMember] = [targetGroup.value, people.value, isForGuests.value, isForAnyMember.value];
   const wanted = `${count} ${guests} ${anyMember} ${group}`;
@@ -60,7 +63,7 @@ async function prepare(isAsked = false): Promise<void> {
       people: count,
       ...(group !== FRIENDSHIP && { group, befriend: !guests, anyMember }),
     })) as Invitation;
-    // The user may have chosen something else meanwhile.
+    // The user may have changed the options meanwhile.
     if (request === requests) [invitation.value, unused] = [made, guests ? '' : wanted];
   } catch (error) {
     problem.value = anyMember ? `${NOT_FOR_ANY_MEMBER} ${(error as Error).message}` : (error as Error).message;
@@ -68,7 +71,7 @@ async function prepare(isAsked = false): Promise<void> {
 }
 
 export function Invite(): VNode {
-  /** The user's friends and the members of groups at the last look. Somebody new has used the invite. */
+  /** The friends and group members at the last check. A new entry means that the invite was used. */
   const before = useRef<readonly string[] | undefined>(undefined);
   useEffect(() => {
     before.current = undefined;
@@ -85,9 +88,9 @@ export function Invite(): VNode {
     before.current = [...added.value, ...members.value.map(({ key }) => key)];
     if (!hasCome) return;
     unused = '';
-    // More may come, who need the link, too.
+    // The dialog stays open if the invite is for several people.
     inviting.value = people.value > 1;
-    // Of a conversation, the page says who is there.
+    // For a group, conversations.ts announces the new member.
     if (targetGroup.value === FRIENDSHIP) announcement.value = 'You have a new friend';
   }, [inviting.value, added.value, members.value]);
   return (
@@ -194,7 +197,7 @@ function AnyMember(): VNode {
 
 async function copyToClipboard(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text);
-  // Pages over plain http from another computer have no `navigator.clipboard`.
+  // `navigator.clipboard` is missing outside a secure context, as over plain HTTP from another computer.
   const fill = (event: ClipboardEvent): void => {
     event.clipboardData?.setData('text/plain', text);
     event.preventDefault();

@@ -1,4 +1,4 @@
-/** What belongs to the user: the name, and a backup. */
+/** The user's dialog: name, devices, backups, and the roles and exit of the open conversation. */
 import { signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
@@ -17,7 +17,7 @@ export const isProfileOpen: Signal<boolean> = signal(false);
 const problem = signal('');
 const words = signal('');
 const leftOut = signal('');
-/** The address of the last backup. */
+/** The object URL of the last backup. */
 let href = '';
 const revoked = signal('');
 const isBusy = signal(false);
@@ -67,10 +67,10 @@ function Backup(): VNode {
   const save = async (): Promise<void> => {
     const made = (await ask({ do: 'backup' })) as BackupDownload;
     [words.value, leftOut.value] = [made.words, made.leftOut];
-    // With files, a backup would make a `data:` address of 90 MB.
+    // Use a Blob, because a backup with files would make a `data:` URL of 90 MB.
     const text = atob(made.data);
     const bytes = new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
-    // The browser may still be reading the newest one, so only the one before is released.
+    // The browser may still be reading the newest URL, so only the previous one is revoked.
     URL.revokeObjectURL(href);
     href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
     Object.assign(document.createElement('a'), { href, download: 'backup.hearsay' }).click();
@@ -98,7 +98,7 @@ function Backup(): VNode {
   );
 }
 
-/** Whoever has a file and its words is the user, until the user ends it. */
+/** Lists the backups for revoking. Until then, anybody with a backup's file and words can act as the user. */
 function Backups(): VNode {
   const { backups = [] } = me.value ?? {};
   const revoke = (id: string) => async (): Promise<void> => {
@@ -121,7 +121,7 @@ function Backups(): VNode {
   );
 }
 
-/** In place of a person's id: the group goes on without an owner. */
+/** The choice of no successor, which leaves the group without an owner. */
 const NOBODY = 'nobody';
 
 function Conversation(): VNode | null {
@@ -157,7 +157,7 @@ function Conversation(): VNode | null {
   );
 }
 
-/** A button that asks first, for what cannot be undone. */
+/** A button that asks for confirmation, for irreversible actions. */
 function ConfirmButton({
   question,
   answer,

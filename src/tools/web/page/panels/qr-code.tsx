@@ -1,11 +1,11 @@
-/** A link for the camera of a phone. */
+/** Renders a link as a QR code in SVG. */
 import { generate } from 'lean-qr';
 import type { VNode } from 'preact';
 
-/** White around the code, in its own squares. Cameras need it. */
+/** The quiet zone around the code, in modules. Scanners need it. */
 const MARGIN = 3;
 
-/** One path, so it is sharp at any size. Dark on white also at night, since cameras want it so. */
+/** One SVG path stays sharp at any size. The code is dark on white even in dark mode, as scanners expect. */
 export function QrCode({ text, name }: { readonly text: string; readonly name: string }): VNode {
   const code = generate(text);
   let path = '';

@@ -1,4 +1,4 @@
-/** The owner, admins and readers of the open conversation, and what the user may change about them. */
+/** The controls for the open group's roles: owner, admins and readers. */
 import { computed } from '@preact/signals';
 import type { ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
@@ -14,12 +14,12 @@ import { ask, groups, nameOf, conversation } from '../state.ts';
 export const groupWithRoles: ReadonlySignal<GroupView | undefined> = computed(() =>
   groups.value.find(({ name, roles }) => name === conversation.value && roles !== undefined),
 );
-/** `undefined` where there are no roles, and after a removal. */
+/** The user's role in the open group; `undefined` if the group has no roles, or the user was removed. */
 export const myRole: ReadonlySignal<Role | undefined> = computed(
   () => groupWithRoles.value?.people.find(({ me }) => me)?.role,
 );
 
-/** Somebody's role, and the other ones that the user can give. @param devices of that person */
+/** Shows a member's role, and the changes that the user may make. @param devices the member's devices */
 export function RoleOf({
   devices,
   name,
@@ -54,7 +54,7 @@ export function RoleOf({
   );
 }
 
-/** Who has which role, who may invite, and the way out if the owner is gone. Without roles, the way to get them. */
+/** Lists the roles and the invite policy, and offers a takeover. For a group without roles, it offers the upgrade. */
 export function Roles(): VNode | null {
   const open = groups.value.find(({ name }) => name === conversation.value);
   if (open?.roles === undefined && open?.people.some(({ me }) => me) === true)
@@ -90,7 +90,7 @@ export function Roles(): VNode | null {
   );
 }
 
-/** Stays folded until the user looks at it: somebody who does not agree has it there for good. */
+/** Lists proposals for a new owner. They are collapsed, because one that the user does not accept stays for good. */
 export function Proposals(): VNode {
   const { proposals = [] } = (myRole.value && groupWithRoles.value?.roles) ?? {};
   return (
@@ -116,11 +116,11 @@ export function Proposals(): VNode {
 interface ChangeProps {
   readonly label: string;
   readonly change: RoleChange;
-  /** If it cannot be undone: what the user reads before saying yes. */
+  /** The text of the confirmation, for an irreversible change. */
   readonly warning?: string;
 }
 
-/** A button for one change. It asks first if there is a warning, or if members are away who may know more. */
+/** A button for one role change. It asks first if there is a warning, or if offline members may have newer messages. */
 function Change({ label, change, warning }: ChangeProps): VNode {
   const [question, setQuestion] = useState('');
   const [failure, setFailure] = useState('');

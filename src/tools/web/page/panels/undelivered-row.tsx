@@ -1,4 +1,4 @@
-/** A reason why somebody did not hear a message, with its remedy. */
+/** A row of the details panel: why some peers have not received a message, with a button for the remedy. */
 import type { VNode } from 'preact';
 import type { DeliveryReason } from './delivery-reasons.ts';
 import { attempt, nameOf } from '../state.ts';
