@@ -11,7 +11,7 @@ export interface GroupOptions<T = unknown> {
   /** Any Standard Schema (zod, valibot, arktype). It types `send` and every message, and must answer at once. */
   readonly schema?: StandardSchemaV1<unknown, T>;
   /**
-   * How much this device stores. Past it, whoever wrote most loses the oldest messages.
+   * How much this device stores. Past the limit, it drops the oldest messages of the person who wrote most.
    * @defaultValue 10,000 messages and 16 MiB
    */
   readonly retention?: { readonly messages?: number; readonly bytes?: number };
@@ -25,7 +25,7 @@ export interface GroupOptions<T = unknown> {
   readonly latest?: number;
   /**
    * Files in new messages load by themselves up to `load` bytes, but not over a mobile connection, if the browser says
-   * so. Past `quota` bytes, this device deletes files of others: the oldest of whoever sent most.
+   * so. Past `quota` bytes, this device deletes files of others: the oldest of the person who sent most.
    * @defaultValue 16 MiB and 1 GiB, or less in a browser that has less
    */
   readonly files?: {
@@ -51,17 +51,24 @@ export interface Message<T = unknown> {
   readonly data: T;
   /** When the author wrote it, in ms since 1970, by the author's clock. */
   readonly at: number;
-  /** It arrived while this process was running, and you were a member already. Use it for notifications. */
+  /**
+   * True if the message arrived while this process was running, and you were a member already. Use it for
+   * notifications.
+   */
   readonly isNew: boolean;
-  /** `false` if it was sent with `ephemeral: true`. */
+  /** `false` if the message was sent with `ephemeral: true`. */
   readonly kept: boolean;
-  /** The author has changed it since. */
+  /** Set if the author has edited the message. */
   readonly edited?: true;
-  /** Of your own messages: the ids of the people who have it, as far as this device knows. Not in large groups. */
+  /**
+   * Delivery receipts, on your own messages: the ids of the people who have the message, as far as this device knows.
+   * Absent in large groups.
+   */
   readonly reached?: readonly PeerId[];
 }
 
 /**
+ * A person's role in a group:
  * - `owner`: names admins, chooses who may invite, and removes anybody. At first it is the creator.
  * - `admin`: removes members and readers, and changes their roles.
  * - `member`: writes, invites unless only admins may, and removes those whom they let in.
@@ -69,7 +76,7 @@ export interface Message<T = unknown> {
  */
 export type Role = 'owner' | 'admin' | 'member' | 'reader';
 
-/** Who may invite people. The owner and the admins always may, and readers never. */
+/** The group's invite policy. The owner and the admins may always invite, and readers never. */
 export type Inviters = 'members' | 'admins';
 
 /** Somebody who is proposed as the owner, and whom this device does not follow. */
@@ -83,10 +90,10 @@ export interface Proposal {
   readonly isRival: boolean;
 }
 
-/** Somebody in a group, with all devices. */
+/** A person in a group, with all their devices. */
 export interface Person {
   readonly id: PeerId;
-  /** What this person wants to be called. Nobody checks it. */
+  /** The name that this person has chosen. Nobody verifies it. */
   readonly name: string;
   readonly me: boolean;
   /** In a group of protocol v1 or v2, everybody is a `member`. */
@@ -95,23 +102,23 @@ export interface Person {
   readonly devices: readonly PeerId[];
   readonly online: boolean;
   readonly muted: boolean;
-  /** The last `show()`. `null` when offline. */
+  /** The value that the person last passed to {@link Group.show}. `null` while they are offline. */
   readonly status: unknown;
 }
 
-/** A friend who is not in the group, and whose node keeps sealed messages for it. */
+/** A store-and-forward peer: a friend who is not in the group, and whose node stores its encrypted messages. */
 export interface Keeper {
   readonly id: PeerId;
-  /** What this friend wants to be called, if we know. */
+  /** The name that this friend has chosen, if this device knows it. */
   readonly name?: string;
   /**
-   * It has all messages and documents that this device has, and your latest files except {@link notKept}. You can go
-   * offline, and the others still get these.
+   * True if the keeper has all messages and documents that this device has, and your latest files except
+   * {@link notKept}. You can go offline, and the others still get these.
    */
   readonly hasAll: boolean;
   /**
-   * Files that you sent within the last day and that it does not keep: they are beyond your latest 8 MiB, or it has no
-   * room. Others only get them from a member who is online. Absent if there are none.
+   * Files that you sent within the last day and that the keeper does not store: they are beyond your latest 8 MiB, or
+   * it has no room. Others only get them from a member who is online. Absent if there are none.
    */
   readonly notKept?: readonly Attachment[];
 }
@@ -162,7 +169,7 @@ export interface GroupEvent {
   readonly reason: string;
 }
 
-/** Ends the sharing when you call it. */
+/** The result of {@link Group.share}: a function that ends the sharing. */
 export interface Shared {
   (): void;
   /** Call it after you changed the data, so that others get the change at once. */
@@ -170,7 +177,7 @@ export interface Shared {
 }
 
 /**
- * A group of friends. Only members can read it, and everyone ends up with every message.
+ * An end-to-end encrypted group. Only members can read it, and every member eventually gets every message.
  * @example
  * const trip = await node.group('trip');
  * trip.messages$.subscribe(({ from, data }) => console.log(`${from.name}: ${data}`));
@@ -189,7 +196,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   send(data: T, options?: SendOptions): Promise<void>;
   /**
-   * Takes in a photo, a film or any other file. The result is plain data for a message or a document, and {@link file}
+   * Stores a photo, a video or any other file. The result is plain data for a message or a document, and {@link file}
    * finds the content.
    * @param source a File, a Blob, bytes, a stream, or in Node a path. Up to 4 GiB
    * @param about replaces the name and the media type
@@ -205,8 +212,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   file(attachment: Attachment): GroupFile;
   /**
-   * Says one of your own messages anew. It keeps its place in {@link history}, with `edited`. Others may still have
-   * what it said before.
+   * Replaces the data of one of your own messages. The message keeps its position in {@link history}, with `edited`.
+   * Others may still have the earlier data.
    * @param id of the message
    * @throws HearsayError as {@link send} does, `HEARSAY_REFUSED` for a message of somebody else, and
    *   `HEARSAY_NOT_SUPPORTED` in a group from before this was possible
@@ -229,10 +236,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
   readonly unread: readonly Message<T>[];
   /** Call it when your user has seen everything. {@link history$} emits, so that the app shows it. */
   markRead(): Promise<void>;
-  /** With `latest`: whether there are messages from before {@link history}. */
+  /** With the option `latest`: whether this device stores messages that are older than {@link history}. */
   readonly hasOlder: boolean;
   /**
-   * Puts older messages ahead of {@link history}, for somebody who scrolls up. They are no news, so {@link messages$}
+   * Puts older messages ahead of {@link history}, for somebody who scrolls up. They are not new, so {@link messages$}
    * does not have them.
    * @param count how many at most. 100 by default
    */
@@ -241,26 +248,28 @@ export interface Group<T = unknown> extends AsyncDisposable {
   readonly people: readonly Person[];
   /** Emits {@link people} now, and a new array after each change. */
   readonly people$: Observable<readonly Person[]>;
-  /** Friends who are online, and keep what members write for those who are not. They cannot read it. */
+  /**
+   * The store-and-forward peers that are online: friends who store messages for offline members, and cannot read them.
+   */
   readonly keepers: readonly Keeper[];
-  /** {@link keepers}, now and after each change. */
+  /** Emits {@link keepers} now, and after each change. */
   readonly keepers$: Observable<readonly Keeper[]>;
   /**
-   * Shares a status that only matters now: typing, a cursor. It disappears when you go offline.
+   * Shares an ephemeral status, such as typing or a cursor. It disappears when you go offline.
    * @throws HearsayError as {@link send} does
    */
   show(status: unknown): Promise<void>;
   /**
-   * Makes a link for a friend. It works once, for 7 days, and by default only while this node is running. Whoever uses
-   * it first gets in, and can read the history.
-   * @param options.people how many people can use it, 1 to 32: a link for the whole family. Each takes one place, also
-   *   by opening it twice
+   * Makes a link for a friend. It works once, for 7 days, and by default only while this node is running. The first
+   * person to use it gets in, and can read the history.
+   * @param options.people how many people can use it, 1 to 32: a link for the whole family. Each person counts as one
+   *   use, also by opening it twice
    * @param options.device adds a device of your own, under your name
    * @param options.befriend By default, everybody who uses the link also becomes your friend, whom your apps under
    *   `withGossip` hear and tell. With `false` they only join the group
    * @param options.anyMember The link also works while this node is offline. It names up to four other devices in the
    *   group, with their addresses, and any of them can admit the newcomer on your behalf. Until it is used or taken
-   *   back, each place counts as a device that you let in. Not with `device`
+   *   back, each use counts as a device that you let in. Not with `device`
    * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node (with `anyMember`: nor any other member),
    *   `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` if the group is full, `HEARSAY_BAD_CONFIG`, and with `anyMember`
    *   `HEARSAY_NOT_SUPPORTED` in group protocol v1, and `HEARSAY_REFUSED` if your role does not allow it
@@ -278,10 +287,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   placesLeft(link: string): number;
   /**
-   * Takes back a link that this device made. Nobody else can use it. Those who have stay in the group. Without `link`,
-   * it ends all links of this device to the group, and those with `anyMember` of your other devices, as far as this one
-   * has heard of them. A link with `anyMember` ends at each member that hears of this, and so does an admission by it
-   * that this device had not heard of.
+   * Takes back a link that this device made. Nobody else can use it. People who have used it stay in the group. Without
+   * `link`, it ends all links of this device to the group, and those with `anyMember` of your other devices, as far as
+   * this one has heard of them. A link with `anyMember` ends at each member that hears of this, and so does an
+   * admission by it that this device had not heard of.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links, and with `anyMember` as {@link remove} does
    */
   uninvite(link?: string): Promise<void>;
@@ -314,7 +323,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    *   not allow it, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`, and with `now: false` `HEARSAY_UNREACHABLE`
    */
   setRole(id: PeerId, role: 'admin' | 'member' | 'reader', options?: { readonly now?: boolean }): Promise<void>;
-  /** Who may invite people. {@link people$} emits when it changes. */
+  /** The group's invite policy. {@link people$} emits when it changes. */
   readonly inviters: Inviters;
   /**
    * As the owner, chooses who may invite. Links of those who lose the right let nobody in. Throws as {@link setRole}
@@ -370,9 +379,11 @@ export interface Group<T = unknown> extends AsyncDisposable {
     readonly now?: boolean;
     readonly successor?: PeerId | null | undefined;
   }): Promise<void>;
-  /** Stops the group until you open it again. It is one object for all who opened it. */
+  /**
+   * Stops the group until you open it again. All callers who opened the group share it, so it stops for all of them.
+   */
   close(): Promise<void>;
-  /** Keeps your own kind of shared data in sync: any CRDT. You store it yourself. */
+  /** Replicates your own kind of shared data, such as any CRDT, by anti-entropy. The app stores the data itself. */
   share(name: string, replica: Replica): Shared;
   /** Problems worth logging. The first subscriber also gets those that came before it. */
   readonly events$: Observable<GroupEvent>;

@@ -1,4 +1,7 @@
-/** `node.group` and `node.accept`. */
+/**
+ * Implements `node.group` and `node.accept`: opens, creates and joins end-to-end encrypted groups.
+ * docs/protocol/groups.md specifies the protocol.
+ */
 import { isCodeLocal, nextTurn } from '#platform';
 import { flagsOf } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
@@ -33,7 +36,7 @@ export type GroupsPort = DirectoryHost & InviterPort & RunningPort;
 /** Options of `node.group`. */
 export interface OpenOptions<T = unknown> extends GroupOptions<T> {
   /**
-   * With `false`, only a group that is there opens: somebody may just have left it on another page.
+   * With `false`, only an existing group opens: the user may just have left the group on another page.
    * @defaultValue true
    */
   readonly create?: boolean;
@@ -42,16 +45,20 @@ export interface OpenOptions<T = unknown> extends GroupOptions<T> {
 /** Options of `node.accept`. */
 export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
   /**
-   * What to call the group here. What you wrote alone in a group of that name comes along, so your friends can read it.
+   * The local name for the group. If you have a group of that name in which you wrote alone, its content is copied into
+   * the joined group, where your friends can read it.
    * @defaultValue the inviter's name for it
    */
   readonly as?: string;
 }
 
-/** Callers ahead of one that may each close the group (our choice). It ends the wait for a group that always stops. */
+/**
+ * How often one call reopens a group that earlier callers closed (our choice). It bounds the wait for a group that
+ * always stops.
+ */
 const MAX_REOPENINGS = 100;
 
-/** What an app sees of a group. */
+/** The members of a handle that the public facade exposes. */
 const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
   name: true,
   send: true,
@@ -98,9 +105,9 @@ export class Groups {
   readonly directory: Directory = new Directory();
   readonly running: RunningGroups;
   readonly #newcomer: GroupJoiner;
-  /** By the hash of the invite. */
+  /** The joins in progress, by the hash of the invite's token. */
   readonly #joining = new Map<string, Promise<AnyHandle>>();
-  /** Resolves one turn after the latest caller got that handle. */
+  /** For each handle: resolves one event-loop turn after the latest caller got it. */
   readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
   readonly #facades = new WeakMap<AnyHandle, SchemaFacades>();
   #links: AnyMemberLinks | undefined;
@@ -111,7 +118,7 @@ export class Groups {
       (await this.#loadLinks()).own.make(...given),
     );
     this.#newcomer = new GroupJoiner(port, this.directory, this.running);
-    // The key of a link has a grant, and is no member.
+    // An open grant whose device is no member is that of a link key.
     const hasLinks = ({ shell }: AnyHandle): boolean =>
       shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
     const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
@@ -133,7 +140,7 @@ export class Groups {
     });
   }
 
-  /** The code for links that any member can honour. */
+  /** Loads the code for any-member links, which work while the inviter is offline. */
   async #loadLinks(): Promise<AnyMemberLinks> {
     const { AnyMemberLinks } = await loadLinks();
     return (this.#links ??= new AnyMemberLinks({ node: this.#port, directory: this.directory, running: this.running }));
@@ -143,7 +150,7 @@ export class Groups {
   async start(folder?: string): Promise<void> {
     const admission = async () => (await this.#loadLinks()).admission;
     await this.directory.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
-    // A page whose host is away starts all the same. The next `leave`, `accept` or start tries again.
+    // A page starts even if it cannot load this code. The next `leave`, `accept` or start tries again.
     this.running.resumePendingLeaves().catch(() => undefined);
   }
 
@@ -151,17 +158,17 @@ export class Groups {
     return [...this.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? [] : name)).sort();
   }
 
-  /** Whether friends get our messages while this node is offline, as in `Reach`. */
+  /** A sentence for `Reach` that says whether friends get this node's messages while it is offline. */
   get offlineText(): string | undefined {
     return offlineText(...this.running.handles);
   }
 
-  /** What a peer is called in an open group. */
+  /** The name of the person who has this device, in the first open group that lists it. */
   nameOf(peer: PeerId): string | undefined {
     return this.running.people.find(({ devices }) => devices.includes(peer))?.name;
   }
 
-  /** Whether a peer is another device of our user in an open group. */
+  /** Whether an open group lists this peer as a device of the local user. */
   isOurs(peer: PeerId): boolean {
     return this.running.people.some(({ me, devices }) => me && devices.includes(peer));
   }
@@ -181,8 +188,8 @@ export class Groups {
   }
 
   /**
-   * Callers get a group one turn apart, and open it anew if an earlier one has closed it by then. React's StrictMode
-   * opens, closes and opens within one turn, and the first caller can only close once it has the group.
+   * Callers get a group one event-loop turn apart, and open it anew if an earlier one has closed it by then. React's
+   * StrictMode opens, closes and opens within one turn, and the first caller can only close once it has the group.
    */
   async #handOut<T>(opened: AnyHandle, create: boolean, options: GroupOptions<T>): Promise<Group<T>> {
     let handle = opened;
@@ -227,7 +234,7 @@ export class Groups {
         ? new InviterClient(link, invite, this.#port, this.directory)
         : (await this.#loadLinks()).redeemerOf(link, invite);
     const { hash } = inviter;
-    // Whoever is in already needs neither the friend nor a link that is still valid.
+    // A device that has joined by this link already needs neither the inviter nor a link that is still valid.
     const joined = this.directory.nameOf(({ invite }) => invite === hash);
     if (joined !== undefined && !this.#joining.has(hash)) return this.group(joined, options);
     const joining = this.#joining.get(hash) ?? this.#newcomer.join(inviter, as, keep);
@@ -253,7 +260,7 @@ export class Groups {
   }
 }
 
-/** Beside the code of groups, so that a schema costs no second round trip. */
+/** Loads the code for schemas in parallel with that for groups, so that a schema costs no second round trip. */
 const loadForSchema = (): Promise<unknown> => Promise.all([loadSchemaCode(), import('./group-chunk.ts')]);
 
 /** Whether a page has yet to fetch the code for schemas. Node loads it with its first group. */

@@ -26,19 +26,19 @@ export interface GroupProtocol {
   membership(our: PeerId, creator: PeerId): MembershipLog;
   /** The format of stored messages. */
   readonly messages: MessageCodec;
-  /** Makes the part that erases messages that were taken back. Without it, they are only hidden. */
+  /** Makes the part that erases messages that were taken back. In versions without it, they are only hidden. */
   eraser?(port: EraserPort): Eraser;
   /** The replicas that anti-entropy transfers ahead of all others, in this order. */
   readonly firstReplicas: readonly string[];
   /** The purpose of an invite link that also makes its user a pal. A node that does not know it asks for an update. */
   readonly invitePurpose: 'group' | 'group-v3' | undefined;
-  /** True if `renew` moves the group to a newer version. */
+  /** True if `renew` upgrades a group of this version. */
   readonly isSuperseded: boolean;
-  /** True if a statement moves the group to the newest version. */
+  /** True if an `upgrade` statement upgrades a group of this version to the newest one. */
   readonly isUpgradable: boolean;
-  /** True if there is no version to move to. */
+  /** True if there is no version to upgrade to. */
   readonly isNewest: boolean;
-  /** The version to which the group can move. The newest one names itself. */
+  /** The version to which a group upgrades next. The newest version names itself. */
   readonly successor: number;
   /** True if a message sorts by its wall-clock time. Otherwise it has a Lamport timestamp beside that time. */
   readonly ordersByTime: boolean;
@@ -56,7 +56,7 @@ export interface GroupProtocol {
   readonly detectsForks: boolean;
   /** A device can claim a member who joined separately as a device of the same person. */
   readonly claimsDevices: boolean;
-  /** A device may remove the other devices of its person, whoever let them in. */
+  /** A device may remove the other devices of its person, no matter which device admitted them. */
   readonly removesSiblings: boolean;
   /** A grant can be revoked before anybody has seen it, and the key can rotate without a removal. */
   readonly revokesGrants: boolean;
@@ -100,7 +100,7 @@ const V2: GroupProtocol = {
   load: loadLegacyRules,
   membership: (our, creator) => new legacyRules.V2MembershipLog(our, creator),
   messages: COUNTED_MESSAGES,
-  // Statements from before the group moved come ahead of those that build on them.
+  // `more` has the v1 statements of an upgraded group, which must arrive ahead of the v2 statements that build on them.
   firstReplicas: ['more', 'roll', 'secrets'],
   invitePurpose: 'group',
   isSuperseded: false,
@@ -144,7 +144,7 @@ export function protocolOf({ rules = 1, began }: Pick<GroupCredentials, 'rules' 
   return rules === 1 ? V1 : rules === 2 ? V2 : began === undefined ? V3 : UPGRADED;
 }
 
-/** The version under which a group was created. It differs from {@link protocolOf} once the group has moved. */
+/** The version under which a group was created. It differs from {@link protocolOf} once the group has been upgraded. */
 export function originalProtocolOf({ rules, began = rules }: GroupCredentials): GroupProtocol {
   return protocolOf({ rules: began });
 }

@@ -1,25 +1,28 @@
-/** What somebody has to know to take part in a group, and the names that follow from it. Pure. */
+/**
+ * A group's credentials, and the topic name, id and signing contexts that derive from them (docs/protocol/groups.md,
+ * "Credentials" and "Derived names"). Sans-I/O.
+ */
 import { signaturePrefix } from '../../base/agent-signature.ts';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** Nodes hand it over on an encrypted link, never in an invite. */
+/** The values that a device needs to take part in a group. They travel on an encrypted link, never in an invite. */
 export interface GroupCredentials {
   readonly creator: PeerId;
   readonly secret: Uint8Array;
-  /** Which rules the group has. By default, the first ones. */
+  /** The group protocol version. 1 if absent. */
   readonly rules?: number | undefined;
-  /** Which rules it began with, if it has moved to others since. */
+  /** The protocol version under which the group was created. Set only after an upgrade. */
   readonly began?: number | undefined;
-  /** Groups for something else than friends have signatures of their own. */
+  /** `me` for the device group. It separates that group's signing contexts from those of other groups. */
   readonly purpose?: string | undefined;
 }
 
 /** The newest version of the group protocol that release 9ff840f speaks. It takes every higher number for this one. */
 export const PROTOCOL_V2 = 2;
-/** The newest version that this node speaks. */
+/** The newest group protocol version that this node speaks. */
 export const NEWEST_PROTOCOL = 3;
 
 /** The kinds of signed payloads. From group protocol v3 on, a signature of one kind is invalid for the others. */
@@ -27,12 +30,11 @@ export type SignedKind = 'statement' | 'message' | 'ephemeral' | 'map';
 
 const encoder = new TextEncoder();
 
-/** Without what else we know of the group. */
+/** Copies only the credentials out of a larger record, such as a saved group. */
 export function credentialsOf({ creator, secret, rules, began, purpose }: GroupCredentials): GroupCredentials {
   return { creator, secret, rules, began, purpose };
 }
 
-/** The protocol version of a group. */
 export function versionOf({ rules = 1 }: Pick<GroupCredentials, 'rules'>): number {
   return rules;
 }
@@ -47,42 +49,44 @@ export function isAboveV2(group: Pick<GroupCredentials, 'rules'>): boolean {
   return !isSpoken(group, PROTOCOL_V2);
 }
 
-/** Whether the group has yet to move to that version. */
+/** Whether the group's protocol version is lower than `version`. */
 export function isBelow(group: Pick<GroupCredentials, 'rules'>, version: number): boolean {
   return versionOf(group) < version;
 }
 
-/** Where a group goes on under the next protocol version. */
+/** The credentials that the group has after an upgrade to the next protocol version. */
 export function successorOf({ rules = 1, began = rules, ...group }: GroupCredentials): GroupCredentials {
   return { ...group, rules: rules + 1, began };
 }
 
 /**
- * What stands before the use of a hash or a key. Since the second rules, a zero byte ends it, so that no use begins
- * like another.
+ * The domain separation tag for one use of a hash or a key. From v2 on a zero byte ends it, so that no tag is a prefix
+ * of another.
  */
 export function tagOf(rules: number, use: string): Uint8Array {
   return encoder.encode(rules === 1 ? `hearsay/1 ${use}` : `hearsay/${rules} ${use}\0`);
 }
 
-/** The domain tag of letters. A device keeps its key for letters in an upgrade, and v2 must not read those of v3. */
+/**
+ * The domain separation tag of sealed boxes. A device keeps its key in an upgrade, and v2 must not open those of v3.
+ */
 export function sealedBoxTagOf(rules: number): Uint8Array {
   return rules < 3 ? encoder.encode('hearsay/1 letter\0') : tagOf(rules, 'letter');
 }
 
-/** The hex digits of the SHA-256 by which statements name a secret. */
+/** The number of hex digits of the SHA-256 by which statements name an epoch secret. */
 export function secretDigitsOf(rules: number): number {
   return rules < 3 ? 32 : 64;
 }
 
-/** The name of a group's topic, which only members know. It also stands for its creator. */
+/** The name of a group's topic, which only holders of the credentials know. It also commits to the creator. */
 export function topicOf(credentials: GroupCredentials): string {
   return `group/${readHex(nameFor('group', credentials), 0, 24)}`;
 }
 
 /**
- * What stands before everything that members sign, so that it counts in no other group. It never changes, and says
- * nothing about the topic.
+ * The signing context: the prefix of everything that members sign, so that a signature is valid in no other group. It
+ * is fixed for each protocol version, and does not reveal the topic from v2 on.
  */
 export function contextOf(credentials: GroupCredentials, kind: SignedKind = 'statement'): Uint8Array {
   const { rules = 1, purpose = 'group' } = credentials;
@@ -90,7 +94,7 @@ export function contextOf(credentials: GroupCredentials, kind: SignedKind = 'sta
   return concat([tagOf(rules, `${rules === 2 ? purpose : kind} signature`), nameFor(`${purpose} name`, credentials)]);
 }
 
-/** Members know a group again by this, also when it has moved. Nobody else learns anything from it. */
+/** The group id, which stays the same across upgrades. It reveals neither the secret nor the topic. */
 export function idOfGroup({ began, ...credentials }: GroupCredentials): string {
   const topic = topicOf({ ...credentials, rules: began ?? credentials.rules });
   return primitives()
@@ -98,7 +102,7 @@ export function idOfGroup({ began, ...credentials }: GroupCredentials): string {
     .slice(0, 32);
 }
 
-/** The same, and then the context of each earlier version that the group has had, the newest first. */
+/** The signing context of the group's version, and then of each earlier version that it has had. */
 export function contextsOf({ began, ...credentials }: GroupCredentials, kind?: SignedKind): readonly Uint8Array[] {
   const now = versionOf(credentials);
   return [3, 2, 1]

@@ -1,8 +1,9 @@
 /**
- * What members sign, and what they encrypt for the group.
+ * The cryptography of groups: Ed25519 signatures, message hashes, and the keyring that encrypts envelopes
+ * (docs/protocol/groups.md, "Signed values" and "Envelopes"; docs/protocol/keys.md).
  *
- *     signed  author 32 · signature 64 · body. The signature names the group, so it counts in no other one.
- *     sealed  key 8 · nonce 12 · ChaCha20-Poly1305 of the content. Its use is the associated data.
+ *     signed    author 32 · signature 64 · body. The signature names the group, so it counts in no other one.
+ *     envelope  key id 8 · nonce 12 · ChaCha20-Poly1305 of the content. Its use is the associated data.
  *
  * Bodies are payloads (marks/payload.ts).
  */
@@ -16,7 +17,10 @@ import { sealedBoxTagOf, secretDigitsOf, tagOf } from './credentials.ts';
 import type { KeeperStoreKeys } from '../keepers/client/store-state.ts';
 import { storeKeysAt } from './keeper-store-keys.ts';
 
-/** What the sealed bytes are for. Those for one use are nothing for another. */
+/**
+ * The associated data of an envelope: a stored message (`said`), an ephemeral one (`now`), or anti-entropy (`sync`). An
+ * envelope for one use does not decrypt for another.
+ */
 export type EnvelopeUse = 'said' | 'now' | 'sync';
 
 export const AUTHOR_BYTES = 32;
@@ -29,11 +33,11 @@ const LONG_HEADER = 0x59;
 const KEY_ID_BYTES = 8;
 const NONCE_BYTES = 12;
 const CIPHERTEXT_AT: number = KEY_ID_BYTES + NONCE_BYTES;
-/** Bytes of a group's secret. */
+/** Bytes of the group secret, and of each epoch secret. */
 export const SECRET_BYTES = 32;
-/** Keys that we remember. Messages that were on their way while the key changed need an old one. */
+/** The most group keys that a keyring retains. Messages that were in flight during a rotation need an earlier one. */
 const MAX_KEYS = 16;
-/** A message of 1 MiB, with room for its number, its time and its link. */
+/** The largest signed body: a message of 1 MiB, with room for its number, its time and its hash link. */
 export const MAX_BODY_BYTES: number = 2 ** 20 + 1_024;
 
 const encoder = new TextEncoder();
@@ -47,14 +51,14 @@ export function newSecret(): Uint8Array {
   return new Uint8Array(primitives().randomBytes(SECRET_BYTES));
 }
 
-/** Names signed bytes, or a secret, by their hash: 32 hex digits. */
+/** The first 16 bytes of the SHA-256, as 32 hex digits. */
 export function shortHash(bytes: Uint8Array): string {
   return primitives()
     .sha256Hex(bytes)
     .slice(0, 2 * LINK_BYTES);
 }
 
-/** The same hash in bytes, for the message that follows. Empty for the first one. */
+/** The short hash of a v1 or v2 message in bytes, by which the next message links to it. Empty for the first one. */
 export function linkTo(before: Uint8Array | undefined): Uint8Array {
   return before === undefined ? new Uint8Array(0) : primitives().sha256(before).slice(0, LINK_BYTES);
 }
@@ -77,17 +81,23 @@ export function hashOfMessage(signed: Uint8Array): string {
   return isDetached(signed) ? primitives().sha256Hex(headerOf(signed)) : shortHash(signed);
 }
 
-/** Its first 32 digits, for summaries. A collision there only keeps the author's own entries from spreading. */
+/**
+ * The first 32 digits of a message's hash, for summaries. A collision only keeps the author's own entries from
+ * spreading.
+ */
 export function shortHashOfMessage(signed: Uint8Array): string {
   return shortHash(headerOf(signed));
 }
 
-/** Whether a link, in hex and of either length, names this message. */
+/** Whether a hash link, in hex and of either length, names this message. */
 export function isLinkTo(link: string, signed: Uint8Array): boolean {
   return link !== '' && primitives().sha256Hex(headerOf(signed)).startsWith(link);
 }
 
-/** @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE` */
+/**
+ * Encodes and signs a body.
+ * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`
+ */
 export function signed(our: PeerId, sign: (bytes: Uint8Array) => Uint8Array, body: unknown): Uint8Array {
   const encoded = encodePayload(body, MAX_BODY_BYTES);
   const bytes = new Uint8Array(BODY_AT + encoded.length);
@@ -97,7 +107,7 @@ export function signed(our: PeerId, sign: (bytes: Uint8Array) => Uint8Array, bod
   return bytes;
 }
 
-/** Whether the author signed this in the group of these contexts. */
+/** Whether the author's signature is valid in one of these signing contexts. */
 export function hasValidSignature(contexts: readonly Uint8Array[], bytes: Uint8Array): boolean {
   if (bytes.length <= BODY_AT) return false;
   const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
@@ -121,7 +131,10 @@ export function authorOf(bytes: Uint8Array): PeerId {
   return lastAuthor.id as PeerId;
 }
 
-/** @returns `undefined` if it is no payload */
+/**
+ * Decodes the body of signed bytes.
+ * @returns `undefined` if it is no payload
+ */
 export function bodyOf(bytes: Uint8Array): unknown {
   return dataIn(bytes.subarray(BODY_AT));
 }
@@ -132,16 +145,16 @@ interface Key {
 }
 
 /**
- * The keys of a group. Each removal adds a secret that the removed member does not get, and the key is made of all of
- * them.
+ * The keys of a group. The group key derives from the group secret and all current epoch secrets. Each removal brings
+ * an epoch secret that the removed member does not get.
  */
 export class Keyring {
   readonly #groupSecret: Uint8Array;
   readonly #version: number;
-  /** By the hash that the removal names. */
+  /** The epoch secrets, by each hash by which a statement may name them. */
   readonly #secrets = new Map<string, Uint8Array>();
   readonly #keys = new Map<string, Key>();
-  /** Of summaries and differences, so that also a newcomer can read them. */
+  /** The key for anti-entropy. It never rotates, so that a newcomer can use it. */
   readonly #syncKey: Key;
   #current: Key | undefined;
 
@@ -152,7 +165,7 @@ export class Keyring {
     this.#current = this.#learn([]);
   }
 
-  /** The key for messages now. `undefined` while we lack a secret. */
+  /** The group key. `undefined` while this device lacks a current epoch secret. */
   get current(): object | undefined {
     return this.#current;
   }
@@ -162,13 +175,16 @@ export class Keyring {
     return primitives().sha256Hex(secret).slice(0, secretDigitsOf(this.#version));
   }
 
-  /** The same with the short hash, which the statements from before an upgrade to v3 have. */
+  /** Both names of a secret: {@link hashOf}, and the short hash that statements from before an upgrade to v3 use. */
   namesOf(secret: Uint8Array): readonly string[] {
     const hash = this.hashOf(secret);
     return [hash, hash.slice(0, 2 * LINK_BYTES)];
   }
 
-  /** @returns whether it is new */
+  /**
+   * Adds an epoch secret.
+   * @returns whether it is new
+   */
   add(secret: Uint8Array): boolean {
     const names = this.namesOf(secret);
     if (secret.length !== SECRET_BYTES || this.#secrets.has(names[0]!)) return false;
@@ -190,31 +206,38 @@ export class Keyring {
     return this.#secrets.has(hash);
   }
 
-  /** Those of the named secrets that we have. */
+  /** The epoch secrets with these hashes, as far as this device has them. */
   secrets(hashes: readonly string[]): readonly Uint8Array[] {
     return hashes.flatMap((hash) => this.#secrets.get(hash) ?? []);
   }
 
   /**
-   * Call it when the members or the secrets have changed.
-   * @param hashes of the secrets that the group uses now, in order
+   * Derives the group key. Call it when the members or the secrets have changed.
+   * @param hashes of the current epoch secrets, in order
    */
   use(hashes: readonly string[]): void {
     const secrets = this.secrets(hashes);
     this.#current = secrets.length === hashes.length ? this.#learn(secrets) : undefined;
   }
 
-  /** The group's place at a keeper. `undefined` while we lack a secret */
+  /**
+   * The keys of the group's encrypted store at a keeper. `undefined` while this device lacks a current epoch secret.
+   */
   storeAtKeeper(keeper: PeerId): KeeperStoreKeys | undefined {
     return this.#current && storeKeysAt(keeper, this.#current.secret);
   }
 
-  /** The group's place at a member. It never changes, since members let nobody else use it. */
+  /**
+   * The keys of the group's encrypted store at a member. They never rotate, since a member serves only other members.
+   */
   storeAtMember(member: PeerId): KeeperStoreKeys {
     return storeKeysAt(member, this.#syncKey.secret);
   }
 
-  /** @returns `undefined` while we lack a secret */
+  /**
+   * Encrypts content into an envelope.
+   * @returns `undefined` if that needs the group key, and this device lacks it
+   */
   seal(use: EnvelopeUse, content: Uint8Array): Uint8Array | undefined {
     const key = use === 'sync' ? this.#syncKey : this.#current;
     if (key === undefined) return undefined;
@@ -227,7 +250,10 @@ export class Keyring {
     return bytes;
   }
 
-  /** @returns `undefined` for an unknown key or altered bytes */
+  /**
+   * Decrypts an envelope.
+   * @returns `undefined` for an unknown key or altered bytes
+   */
   open(use: EnvelopeUse, bytes: Uint8Array): Uint8Array | undefined {
     const key = use === 'sync' ? this.#syncKey : this.#keys.get(readHex(bytes, 0, KEY_ID_BYTES));
     if (key === undefined || bytes.length < CIPHERTEXT_AT) return undefined;

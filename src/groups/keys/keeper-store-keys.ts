@@ -1,6 +1,7 @@
 /**
- * The keys of a group's shelf at a keeper, and how its items are sealed: nonce 12 · ChaCha20-Poly1305. Each shelf and
- * each chain has a key of its own, so two keepers cannot tell that theirs belong together.
+ * Derives the keys of a group's encrypted store at a keeper, and encrypts its items: nonce 12 · ChaCha20-Poly1305
+ * (docs/protocol/keepers.md, "Keys"). Each store and each chain has a key of its own, so two keepers cannot tell that
+ * their stores belong to one group.
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -10,10 +11,13 @@ import type { ChainKeys, KeeperStoreKeys } from '../keepers/client/store-state.t
 
 const NONCE_BYTES = 12;
 const encoder = new TextEncoder();
-/** What the sealed bytes are for. */
+/** The associated data of every item. */
 const USE: Uint8Array = encoder.encode('keeper');
 
-/** @param secret of the group now. Whoever was removed does not have it */
+/**
+ * Derives the id and the chain keys of a store.
+ * @param secret the current group key, which no removed member has, or the sync key for a store at a member
+ */
 export function storeKeysAt(keeper: PeerId, secret: Uint8Array): KeeperStoreKeys {
   const key = keyFor('shelf', secret, keeper);
   return { id: nameOf(key, 16), chain: (name) => chainWith(keyFor('chain', key, name)) };
@@ -34,7 +38,7 @@ export function chainWith(key: Uint8Array): ChainKeys {
   };
 }
 
-/** A key with a zero byte after its use, so that none begins like another. */
+/** Derives a key. A zero byte ends the domain separation tag, so that no tag is a prefix of another. */
 function keyFor(use: string, secret: Uint8Array, name: string): Uint8Array {
   return primitives().sha256(concat([encoder.encode(`hearsay/1 keeper ${use}\0`), secret, encoder.encode(name)]));
 }

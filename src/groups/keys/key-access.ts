@@ -1,9 +1,10 @@
 /**
- * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2 and v3).
+ * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2 and v3;
+ * docs/protocol/keys.md).
  *
- * A key can arrive ahead of the removal that caused it, in a letter from a keeper. So each `secret` statement lists the
- * grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member, so nodes that
- * ignore `out` agree with us about the members.
+ * A key can arrive ahead of the removal that caused it, in a sealed box from a keeper. So each `secret` statement lists
+ * the grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member, so nodes that
+ * ignore `out` agree with this one about the members.
  */
 import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -18,7 +19,7 @@ const TAG_BYTES = 8;
 export interface Secrets {
   /** All `secret` statements that count. */
   readonly counted: readonly SignedStatement<NewSecret>[];
-  /** The ones that make the key now. */
+  /** The `secret` statements that make the current group key. */
   readonly current: readonly SignedStatement<NewSecret>[];
 }
 
@@ -30,7 +31,7 @@ export interface KeyRules {
   isOverruled?(grant: string): boolean;
   /** Whether a follower of another owner made a current secret. A removal may count there, so rotations would alternate. */
   hasForeignSecret?(): boolean;
-  /** Whether the author of a current secret may have known that this grant is gone, although it names no removal. */
+  /** Whether the author of a current secret may have known that this grant is gone, although no removal says so. */
   isWithheld?(grant: EvaluatedGrant): boolean;
   /** Ids of grants that do not count, although their devices may have been welcomed. */
   readonly refused?: readonly string[];
@@ -38,28 +39,36 @@ export interface KeyRules {
 
 export class KeyAccess {
   /**
-   * Open grants that a removal should have ended, each with that removal. It stopped counting because its author was
-   * removed in turn, or a node signed the grant on its own before it had heard of the removal.
+   * Open grants that a removal should have ended, each with that removal. Either the removal stopped counting because
+   * its author was removed in turn, or a node signed the grant automatically before it had received the removal.
    */
   readonly undone: ReadonlyMap<EvaluatedGrant, SignedStatement<Removal>>;
-  /** Devices that would be out if those removals counted: their targets, and those whom these let in afterwards. */
+  /**
+   * Devices that would be out if the undone removals counted: their targets, and those whom these admitted afterwards.
+   */
   readonly suspended: readonly PeerId[];
   /** Open grants that the current key excludes, although their removal, which may keep nothing, has not arrived. */
   readonly #announced: ReadonlySet<EvaluatedGrant>;
-  /** Those of them whose removal may never arrive, since it was overruled. The next key includes them again. */
+  /** The announced grants whose removal may never count, since it was overruled. The next key includes them again. */
   readonly #overruled: readonly EvaluatedGrant[];
   readonly #places: readonly EvaluatedGrant[];
-  /** Tags of grants that the key of a link signed and that do not count. Their devices may have been welcomed. */
+  /**
+   * Tags of `add` statements that do not count, such as those of a reused link key. Their devices may have got a
+   * welcome.
+   */
   readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
-  /** True if somebody who is out may still have every part of the current key, or it excludes somebody who is back. */
+  /**
+   * True if a device that is out may have every secret of the current key, or if the key excludes a device that is
+   * back.
+   */
   readonly isStale: boolean;
 
   /** @param witnessed ids of grants that this device has seen ended */
   constructor(rules: KeyRules, state: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
     const { grants } = state;
     const open = grants.filter(({ ends }) => ends.length === 0);
-    // The target of a removal could otherwise name the same secret again, without `out`.
+    // Match by hash: the target of a removal could otherwise name the same secret again, without `out`.
     const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
@@ -110,12 +119,12 @@ export class KeyAccess {
     return out.length === 0 ? undefined : bytes;
   }
 
-  /** The key of a link never had a secret, so its end needs no new one. */
+  /** The grants that a new key must exclude. A link key never had a secret, so its end needs no rotation. */
   get #ended(): readonly EvaluatedGrant[] {
     return this.#places.filter((grant) => !isLinkKey(grant) && (grant.ends.length > 0 || this.undone.has(grant)));
   }
 
-  /** A removal also ends the grants that its target signed, unless it keeps them. */
+  /** Whether a grant is undone itself, or descends from an undone grant whose removal does not keep it. */
   #isUndone(grant: EvaluatedGrant): boolean {
     return (
       this.undone.has(grant) ||
@@ -124,7 +133,7 @@ export class KeyAccess {
   }
 }
 
-/** The grant with a removal of its device that its signer had not heard of, if no user asked for the grant. */
+/** Pairs an automatically signed grant with a removal of its device that the signer had not seen, if there is one. */
 function overtaken(
   grant: EvaluatedGrant,
   { grants, counted }: MembershipState,
@@ -140,7 +149,7 @@ export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
   return isKey && home === undefined;
 }
 
-/** The last bytes of the id, which announce no removal: such a grant may yet come to count. */
+/** The tag of an `add` that does not count: the last bytes of its id. They announce no removal, as it may yet count. */
 function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);
 }

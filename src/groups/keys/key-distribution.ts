@@ -1,12 +1,13 @@
 /**
- * Key distribution through keepers. A device that lacks a secret of the group follows another shelf than the others,
- * so letters are its only way back. Three rules bring all devices to one shelf again, after any absence:
+ * Key distribution through the mailboxes of keepers (docs/protocol/letters.md). A device that lacks an epoch secret
+ * follows another encrypted store than the others, so sealed boxes are its only way back. Three rules bring all devices
+ * to one store again, after any absence:
  *
- *   - The author of a secret writes it to every device.
- *   - A device that may have missed a letter asks every device for the secrets.
- *   - The reader of a letter that lacks a current secret answers with all of them.
+ *   - The author of a secret sends it to every device.
+ *   - A device that may have missed a box asks every device for the secrets.
+ *   - The receiver of a box that lacks a current secret answers with all of them.
  *
- * A letter is a list of secrets and signed statements. Its last statement is the writer's profile.
+ * A box holds a list of secrets and signed statements. Its last statement names the sender.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -18,17 +19,19 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { authorOf, SECRET_BYTES, shortHash } from './group-crypto.ts';
 import type { Keyring } from './group-crypto.ts';
 
-/** The letters about one change, and the keepers that they were posted to. */
+/** The sealed boxes of one rotation, request, answer or goodbye. `at` lists the keepers that they were posted to. */
 interface OutboxEntry {
   readonly atMs: number;
-  /** The content of each letter. It is sealed when it is posted, for the devices that are in the group then. */
+  /** The plaintext of each box. It is encrypted when it is posted, for the devices that are in the group then. */
   readonly parts?: readonly Uint8Array[];
-  /** The only receiver of an answer. */
+  /** The only receiver of an answer. Absent if all devices get the boxes. */
   readonly to?: PeerId;
-  /** In place of `parts`, as release 9ff840f saved them. */
+  /** Boxes that are encrypted already, which release 9ff840f saved in place of `parts`. */
   readonly letters?: readonly (readonly [to: PeerId, sealed: Uint8Array])[];
   readonly at: readonly PeerId[];
-  /** The shelves that the group had before. A writer who is no friend of a keeper has to name one. */
+  /**
+   * The group's previous store at each keeper. A sender who is no friend of the keeper has to name an existing store.
+   */
   readonly shelves?: readonly (readonly [keeper: PeerId, shelf: string])[];
 }
 
@@ -39,50 +42,52 @@ export interface KeyDistributionPort {
   now(): number;
   save(key: string, value: unknown): void;
   post(keeper: PeerId, post: Post): void;
-  /** A statement is too large for any letter, so the letter was not written. */
+  /** Called if a statement fits no sealed box, so that nothing was sent. */
   tooLarge(): void;
 }
 
 /** The keepers that answer now. */
 export interface ReachableKeepers {
-  /** Keepers that have the group's current shelf. */
+  /** The keepers that have the group's current store. */
   readonly keeping: readonly PeerId[];
-  /** The same with those that have nothing on it yet. */
+  /** All keepers that answer, including those that have nothing in the current store yet. */
   readonly answering: readonly PeerId[];
-  /** Whether a member has closed the current shelf, which it does when it has a newer secret. */
+  /** Whether a member has closed the current store, which it does when it has a newer secret. */
   readonly isClosed: boolean;
 }
 
-/** Where a member saves the letters that some keeper may lack yet, and when a keeper last answered. */
+/** The keys under which a device saves its outbox, and the time at which a keeper last answered. */
 const OUTBOX_KEY = 'keeper-mail';
 const LAST_ANSWER_KEY = 'keeper-heard';
-/** Changes that we write letters to everybody about: more than happen in a month (our choice). */
+/** The most outbox entries that go to all devices: more than arise in a month (our choice). */
 const MAX_BROADCASTS = 8;
-/** Answers that we hold, one for each device (our choice). A device whose answer was dropped asks again. */
+/** The most answers in the outbox, one for each device (our choice). A device whose answer was dropped asks again. */
 const MAX_ANSWERS = 32;
 const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** As long as keepers of release 9ff840f keep letters. */
+/** How long keepers of release 9ff840f retain a sealed box, in ms. */
 const MAILBOX_TTL_MS: number = 30 * DAY_MS;
-/** How long a letter may come after the news that its writer closed the shelf, in ms (our choice: within a tick). */
+/** How long a box may lag behind the notice that its sender closed the store, in ms (our choice: within a tick). */
 const CLOSED_MS = 4_000;
-/** The first pause before we post again to a keeper that refuses. It doubles, up to a day. */
+/** The first back-off before posting again to a keeper that refuses, in ms. It doubles, up to a day. */
 const FIRST_BACKOFF_MS = 5_000;
-/** Ends each letter that another one continues. It has the length of a secret, so no reader takes it for a request. */
+/**
+ * Ends each box that another one continues. It has the length of a secret, so no receiver takes the box for a request.
+ */
 const CONTINUED = new Uint8Array(SECRET_BYTES);
-/** The most that a payload adds to a list of bytes, and to each of its items. */
+/** The most bytes that CBOR adds to a list of byte strings, and to each of its items. */
 const HEAD_BYTES = 3;
-/** The removals that go with a secret (our choice: some twenty, in three letters). */
+/** The most bytes of removals that go with a secret (our choice: some twenty removals, in three boxes). */
 const MAX_REMOVALS_BYTES = 12_000;
 
 export class KeyDistribution {
   readonly #port: KeyDistributionPort;
   #outbox: readonly OutboxEntry[];
   #lastAnswerMs: number;
-  /** The last shelf that the group had at each keeper, and whether this run has seen that it exists. */
+  /** The group's last store at each keeper, and whether this run has seen that it exists. */
   readonly #stores = new Map<PeerId, { readonly id: string; readonly isSeen: boolean }>();
-  /** When to ask for the secrets because our shelf is closed. `Infinity` once we have. */
+  /** When to ask for the secrets because the current store is closed. `Infinity` once this device has asked. */
   #askMs: number | undefined;
-  /** The devices that got our secrets unasked, and which. Two who count different secrets would answer for ever. */
+  /** The devices that got this set of secrets unasked. Two devices that disagree would otherwise answer for ever. */
   #answered = { secrets: '', devices: new Set<PeerId>() };
   readonly #backoffs = new Map<PeerId, { readonly refusals: number; readonly sinceMs: number }>();
 
@@ -93,18 +98,24 @@ export class KeyDistribution {
     this.#lastAnswerMs = (saved.get(LAST_ANSWER_KEY) as number | undefined) ?? (hadKeepers ? -Infinity : Infinity);
   }
 
-  /** Whether a letter has yet to get to that keeper. */
+  /** Whether the outbox has a box that has not been posted to that keeper. */
   isWaiting(keeper: PeerId): boolean {
     return this.#outbox.some(({ at }) => !at.includes(keeper));
   }
 
-  /** Notes the current shelf at a keeper. @param isSeen whether the keeper has shown it */
+  /**
+   * Records the current store at a keeper.
+   * @param isSeen whether the keeper has shown that the store exists
+   */
   noteStore(keeper: PeerId, isSeen: boolean): void {
     if (isSeen || !this.#stores.has(keeper))
       this.#stores.set(keeper, { id: this.#port.ring.storeAtKeeper(keeper)?.id ?? '', isSeen });
   }
 
-  /** Writes the group's secrets, with the statements that name them. @param to by default, every device that is in */
+  /**
+   * Queues the epoch secrets, with the statements that name them.
+   * @param to by default, every device that has access
+   */
   writeSecrets(to?: PeerId): void {
     const { ring, members } = this.#port;
     const secrets = ring.secrets(members.secrets);
@@ -113,11 +124,11 @@ export class KeyDistribution {
     this.#write([...new Set(statements)], secrets, to);
   }
 
-  /** Writes the removals by which this device has left. A shelf can expire, and a letter does not. */
+  /** Queues the removals by which this device has left. An encrypted store can expire, and a sealed box does not. */
   writeGoodbye(): void {
     const { our, members } = this.#port;
     const ours = members.removalProofs.filter((proof) => authorOf(proof.at(-1)!) === our);
-    // An owner's handover goes with it. The goodbye comes last, since the last statement names the writer.
+    // An owner's handover goes along. The goodbye comes last, since the last statement names the sender.
     this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
   }
 
@@ -126,7 +137,9 @@ export class KeyDistribution {
     if (profileProof.length > 0) this.#write(profileProof, []);
   }
 
-  /** Call it once the content of a letter is merged. */
+  /**
+   * Queues the secrets for the sender of a box, if it asks for them or lacks one. Call it once the content is merged.
+   */
   answer(content: readonly Uint8Array[]): void {
     const { ring, members } = this.#port;
     const given = content.filter(({ length }) => length === SECRET_BYTES).flatMap((one) => ring.namesOf(one));
@@ -143,7 +156,7 @@ export class KeyDistribution {
     this.writeSecrets(writer);
   }
 
-  /** A keeper refused a letter, was gone before it got one, or lost what it had. */
+  /** Posts the outbox to a keeper again, after it refused a box, disconnected before it got one, or lost its data. */
   postFailed(keeper: PeerId): void {
     if (!this.#outbox.some(({ at }) => at.includes(keeper))) return;
     const nowMs = this.#port.now();
@@ -153,7 +166,7 @@ export class KeyDistribution {
     this.#save(this.#outbox.map((entry) => ({ ...entry, at: entry.at.filter((one) => one !== keeper) })));
   }
 
-  /** Asks for the secrets if a letter may be lost, and posts what the keepers lack. */
+  /** Asks for the secrets if a box may have been lost, and posts the boxes that the keepers lack. */
   flush({ keeping, answering, isClosed }: ReachableKeepers): void {
     if (answering.length === 0) return;
     const nowMs = this.#port.now();
@@ -178,13 +191,13 @@ export class KeyDistribution {
     if (parts === undefined) return this.#port.tooLarge();
     const nowMs = this.#port.now();
     const isRecent = ({ atMs }: OutboxEntry): boolean => atMs + MAILBOX_TTL_MS > nowMs;
-    // Until somebody begins the new shelf, an old one is all that the keeper knows of the group.
+    // Until a member begins the new store, a previous one is all that the keeper knows of the group.
     const stores = new Map(this.#outbox.filter(isRecent).flatMap((entry) => entry.shelves ?? []));
     for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !stores.has(keeper)) stores.set(keeper, id);
     const isReplaced = (entry: OutboxEntry): boolean =>
       to === undefined ? secrets.length > 0 && (entry.to !== undefined || !isRecent(entry)) : entry.to === to;
     const next: OutboxEntry = { atMs: nowMs, parts, ...(to !== undefined && { to }), at: [], shelves: [...stores] };
-    // A request has the same content each time, and must not push out the secrets.
+    // A request has the same content each time, and its repetitions must not push the secrets out of the outbox.
     const isSame = (entry: OutboxEntry): boolean => entry.to === to && hashOf(entry.parts ?? []) === hashOf(parts);
     const all = [...this.#outbox.filter((entry) => !isReplaced(entry) && !isSame(entry)), next];
     const kept = new Set([
@@ -194,14 +207,17 @@ export class KeyDistribution {
     this.#save(all.filter((entry) => kept.has(entry)));
   }
 
-  /** @param hasShelf whether the keeper has the current shelf */
+  /**
+   * Encrypts and posts the boxes that a keeper lacks.
+   * @param hasStore whether the keeper has the current store
+   */
   #post(keeper: PeerId, hasStore: boolean): void {
     const { ring, members } = this.#port;
     const known = this.#stores.get(keeper);
     const outbox = this.#outbox.map((one) => {
       const before = known?.isSeen === true ? known.id : new Map(one.shelves).get(keeper);
       const store = hasStore ? ring.storeAtKeeper(keeper)?.id : before;
-      // Nobody has asked this friend to keep for the group.
+      // Without a known store, nobody has asked this friend to be a keeper for the group.
       if (one.at.includes(keeper) || store === undefined) return one;
       for (const [to, bytes] of one.letters ?? [])
         if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf: store });
@@ -215,7 +231,7 @@ export class KeyDistribution {
     if (outbox.some((one, i) => one !== this.#outbox[i])) this.#save(outbox);
   }
 
-  /** The other devices that may get secrets, with their keys for letters. */
+  /** The other devices that may get secrets, each with its public key for sealed boxes. */
   #receivers(only: PeerId | undefined): readonly (readonly [PeerId, Uint8Array])[] {
     const { our, members } = this.#port;
     return [...members.members.keys()].flatMap((device) => {
@@ -232,9 +248,9 @@ export class KeyDistribution {
 }
 
 /**
- * Cuts content into letters that keepers take. A reader merges each by itself, so the statements stay in their order,
- * and the secrets come in the last letter: after everything that they depend on.
- * @returns `undefined` if a statement fits no letter
+ * Splits content into boxes that fit a mailbox. A receiver merges each separately, so the statements stay in their
+ * order, and the secrets come in the last box: after everything that they depend on.
+ * @returns `undefined` if a statement fits no box
  */
 function partsOf(statements: readonly Uint8Array[], secrets: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
   const lists = [[...secrets]];
@@ -251,8 +267,8 @@ function fits(content: readonly Uint8Array[]): boolean {
 }
 
 /**
- * The newest removals, each with the statements that it depends on. A reader of release 9ff840f would otherwise hand
- * the new secret to a removed member.
+ * The newest removals, each with the statements that it depends on. A receiver that runs release 9ff840f would
+ * otherwise hand the new secret to a removed member.
  */
 function newestOf(removals: MembershipLog['removalProofs']): readonly Uint8Array[] {
   const found = new Set<Uint8Array>();

@@ -1,18 +1,19 @@
 /**
- * Decides when this device makes a new secret for the group: a month after the last one. So whoever reads on in secret,
- * with a copy of an old one, does so for a month at most. Pure.
+ * Schedules periodic key rotation: a month after the last one, or sooner if an epoch secret is lost
+ * (docs/protocol/keys.md, "Rotation"). So a leaked secret is of use for about a month at most.
  *
- * The month is one by our own clock. What counts is the statement, so a wrong clock brings one secret too many at most.
+ * The month is measured by this device's clock. Only the statement counts, so a wrong clock causes at most one rotation
+ * too many. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { mix32 } from '../../base/random.ts';
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 const MONTH_MS: number = 30 * DAY_MS;
-/** If nobody who is online has a secret, in ms (our choice: who has it gives it within seconds). */
+/** How long a device lacks an epoch secret before it rotates, in ms (our choice: a holder sends it within seconds). */
 const LACKING_MS: number = 10 * 60 * 1000;
 
-/** The secrets that the group uses, and when this device first saw them. */
+/** The hashes of the current epoch secrets, and when this device first saw them. */
 export type EpochStart = readonly [secrets: string, sinceMs: number];
 
 export class RotationSchedule {
@@ -25,20 +26,28 @@ export class RotationSchedule {
     this.#since = [secrets, sinceMs];
   }
 
-  /** @param secrets the hashes of those that the group uses now @returns what to save, if they are others */
+  /**
+   * Records the current epoch.
+   * @param secrets the hashes of the current epoch secrets
+   * @returns the value to save, if a new epoch has begun
+   */
   observe(secrets: string, nowMs: number): EpochStart | undefined {
     const [before, sinceMs] = this.#since;
-    // If our clock was set back, the time is far away.
+    // If the clock was set back, the saved time lies in the future, so the month starts again.
     if (secrets === before && nowMs >= sinceMs) return undefined;
     this.#since = [secrets, nowMs];
     return this.#since;
   }
 
-  /** @param hasAll whether we have all of the secrets @param isCaughtUp whether we know what the others do */
+  /**
+   * Whether this device should rotate now.
+   * @param hasAll whether it has all current epoch secrets
+   * @param isCaughtUp whether it has caught up with a neighbour or a keeper
+   */
   isDue(hasAll: boolean, isCaughtUp: boolean, nowMs: number): boolean {
     const [secrets, sinceMs] = this.#since;
     this.#lackingMs = hasAll ? Infinity : Math.min(this.#lackingMs, nowMs);
-    // Each device waits a while of its own, so that they do not all do it at once.
+    // Jitter from the device id and the epoch, so that the devices do not all rotate at once.
     const share = mix32(parseInt(this.#our.slice(0, 8), 16) ^ parseInt(`0${secrets.slice(0, 8)}`, 16)) / 2 ** 32;
     if (!hasAll) return nowMs >= this.#lackingMs + (1 + share) * LACKING_MS;
     return isCaughtUp && nowMs >= sinceMs + MONTH_MS + share * DAY_MS;

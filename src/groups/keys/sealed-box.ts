@@ -1,23 +1,28 @@
 /**
- * Letters: bytes that one device alone can read. Whoever carries one learns nothing of it, and not who wrote it.
+ * Sealed boxes: anonymous public-key encryption to one device (docs/protocol/letters.md). The bytes reveal neither the
+ * content nor the sender to the keeper that stores them.
  *
- *     a new X25519 key 32 · ChaCha20-Poly1305 of the content, under a key that both sides can make
+ *     ephemeral X25519 public key 32 · ChaCha20-Poly1305 of the content, under a hash of the shared secret
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 
-/** Bytes of a key for letters, public or secret. */
+/** Bytes of an X25519 key, public or secret. */
 export const BOX_KEY_BYTES = 32;
-/** What sealing adds to the content: the key and the tag. */
+/** Bytes that a sealed box adds to its content: the ephemeral key and the Poly1305 tag. */
 export const BOX_OVERHEAD_BYTES: number = BOX_KEY_BYTES + 16;
-/** Each letter has a key of its own, so all can have the same nonce. */
+/** Each box has a key of its own, so all can have the same nonce. */
 const NONCE = new Uint8Array(12);
 
 export function boxPublicKeyOf(secret: Uint8Array): Uint8Array {
   return primitives().x25519PublicKey(secret);
 }
 
-/** @param tag see `Keyring.letterTag` @returns `undefined` if nobody can have that key */
+/**
+ * Encrypts content to a public key.
+ * @param tag see `Keyring.sealedBoxTag`
+ * @returns `undefined` if the key is invalid, such as one of small order
+ */
 export function sealBox(to: Uint8Array, content: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
   const secret = primitives().randomBytes(BOX_KEY_BYTES);
   const from = boxPublicKeyOf(secret);
@@ -25,7 +30,10 @@ export function sealBox(to: Uint8Array, content: Uint8Array, tag: Uint8Array): U
   return key && concat([from, primitives().seal(key, NONCE, content, tag)]);
 }
 
-/** @returns `undefined` if it is for somebody else, or was altered */
+/**
+ * Decrypts a box.
+ * @returns `undefined` if it is for another key, or was altered
+ */
 export function openBox(secret: Uint8Array, box: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
   if (box.length <= BOX_KEY_BYTES) return undefined;
   const from = box.subarray(0, BOX_KEY_BYTES);

@@ -1,4 +1,4 @@
-/** The part of `Membership` that group protocol v2 and v3 share: a roster, as one device sees it. */
+/** The part of `MembershipLog` that group protocol v2 and v3 share: a roster, seen from this device. */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
@@ -7,10 +7,10 @@ import type { Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './base-roster.ts';
 import type { Statement } from './statements.ts';
 
-/** Statements that we remember to have dropped: as many as may count. */
+/** The most ids of dropped statements that a log remembers: as many as may count. */
 const MAX_UNUSED = 4_096;
 
-/** A roster that knows what its members may do. */
+/** A roster that also answers which statements a member may sign. */
 interface RosterWithRights extends BaseRoster {
   removalsLeft(by: PeerId): number;
   mayAdd(by: PeerId, isOwn?: boolean): boolean;
@@ -21,7 +21,7 @@ interface RosterWithRights extends BaseRoster {
 export abstract class BaseMembershipLog<All extends RosterWithRights> {
   protected readonly our: PeerId;
   protected readonly roster: All;
-  /** Statements that counted for nothing. They may do so after the next change, so then we take them again. */
+  /** Ids of received statements that were dropped. A change of the log clears the set, since they may count then. */
   protected readonly unused: Set<string> = new Set<string>();
 
   constructor(our: PeerId, all: All) {
@@ -136,7 +136,8 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
   }
 
   /**
-   * The statements by which this device joins its person, and names that person and its key for letters.
+   * The statements by which this device agrees to belong to its person, and publishes the person's name and its own
+   * sealed-box key.
    * @param isOutdated whether its last profile is wrong in another field
    */
   protected *ownStatements(

@@ -1,6 +1,6 @@
 /**
- * Answers questions about the members from a census of the statements. Group protocol v2 (`members.ts`) and v3
- * (`v3/ranked-members.ts`) take the census by their own rules, and make their own statements. Pure.
+ * The base of `V2Roster` and `V3Roster`: read-only queries on an evaluated membership log. The subclasses evaluate the
+ * statements by the rules of their protocol version, and draft new ones. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { Grant } from './grants.ts';
@@ -13,7 +13,7 @@ import { byAge } from './statements.ts';
 import type { Add, Agreement, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from './statements.ts';
 
 interface Profiles {
-  /** The newest of each device. */
+  /** The newest profile of each device. */
   readonly ofDevice: ReadonlyMap<PeerId, SignedStatement<ProfileStatement>>;
   readonly names: ReadonlyMap<PeerId | undefined, string>;
 }
@@ -21,11 +21,11 @@ interface Profiles {
 export abstract class BaseRoster<State extends MembershipState = MembershipState> {
   readonly creator: PeerId;
   protected state: State;
-  /** Everybody who is, or was, in. */
+  /** Every device that is or was a member. */
   members: ReadonlyMap<PeerId, Member>;
   /** Ids of grants that this object has seen ended. */
   #witnessed: ReadonlySet<string> = new Set();
-  /** Derived from the census on demand. */
+  /** The next three fields are derived from `state` on demand, and reset by {@link adopt}. */
   #access: KeyAccess | undefined;
   #grants: readonly Grant[] | undefined;
   #profiles: Profiles | undefined;
@@ -36,7 +36,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     this.members = membersIn(state.grants);
   }
 
-  /** Replaces the census. @returns whether other statements are stored now */
+  /**
+   * Replaces the evaluated state.
+   * @returns whether the set of stored statements has changed
+   */
   protected adopt(state: State): boolean {
     const before = this.state.stored;
     const ended = this.state.grants.filter(({ add, ends }) => ends.length > 0 || this.#witnessed.has(add));
@@ -90,7 +93,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Whether the device is out, and did not leave by itself. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A goodbye names all grants that its device knew, so one that names them all came after any removal.
+    // A goodbye names all grants that its device knew, so a goodbye that names them all came after any removal.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -108,7 +111,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return this.#indexed.ofDevice.get(device)?.statement;
   }
 
-  /** The same, after the statements that let the device in. */
+  /** The device's newest profile, preceded by the statements that admitted the device. */
   profileProofOf(device: PeerId): readonly SignedStatement[] {
     const profile = this.#indexed.ofDevice.get(device);
     return profile === undefined ? [] : this.withDependencies([profile]);
@@ -125,16 +128,16 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return (this.#profiles = { ofDevice: new Map(profiles.map((one) => [one.by, one])), names });
   }
 
-  /** Whether it is the spare key of a backup: one of a person's devices that never says anything about itself. */
+  /** Whether the device is the spare key of a backup: a further device of a person that has signed no profile. */
   isSpare(device: PeerId): boolean {
     const { isIn, person } = this.members.get(device) ?? { isIn: false };
     return isIn && person !== device && this.profileBy(device) === undefined;
   }
 
   /**
-   * The id of an open grant in which the device's owner calls it one of their own, if the device has yet to agree.
-   * @param person the owner's first device in this group
-   * @param isOwn whether a device is linked to this one
+   * The id of an open grant by which the device's user claims it, if the device has yet to sign an `agree`.
+   * @param person the user's first device in this group
+   * @param isOwn whether another device is linked to this one
    */
   toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
     return this.state.grants.find((grant) => {
@@ -149,12 +152,12 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return statement?.type === 'add' && statement.isOwn;
   }
 
-  /** The hashes of the secrets that make the group's key. In order, and the same for all. */
+  /** The hashes of the epoch secrets that make the group key, sorted so that all members derive the same key. */
   get secrets(): readonly string[] {
     return [...new Set(this.current.map(({ statement }) => statement.hash))].sort();
   }
 
-  /** The statements that name the {@link secrets}. */
+  /** The `secret` statements that count and that none replaces. They name the {@link secrets}. */
   get current(): readonly SignedStatement<NewSecret>[] {
     const all = this.counted<NewSecret>('secret');
     const replaced = new Set(all.flatMap(({ statement }) => statement.replaces));
@@ -166,24 +169,26 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(this.state.grants.flatMap(({ ends }) => ends))].sort(byAge).reverse();
   }
 
-  /** Whether a removal that counts names that grant, which nobody may have seen. */
+  /** Whether a counting removal names that grant. The grant itself need not have arrived. */
   isRevoked(grant: string): boolean {
     return this.counted<Removal>('remove').some(({ statement }) => statement.ends.includes(grant));
   }
 
-  /** The statements that let that device in. */
+  /** The counting `add` statements that admitted the device. */
   addsOf(device: PeerId): readonly SignedStatement[] {
     return this.counted<Add>('add').filter(({ statement }) => statement.device === device);
   }
 
-  /** The removals that ended the places of that device. */
+  /** The removals that ended the device's grants. Empty while the device is a member. */
   endsOf(device: PeerId): readonly SignedStatement[] {
     return this.isIn(device)
       ? []
       : this.state.grants.filter((grant) => grant.device === device).flatMap(({ ends }) => ends);
   }
 
-  /** The same, and the removals of devices that let it in too late for that to count. */
+  /**
+   * The removals that prove that a device is out: its own, and those of inviters whose admission of it does not count.
+   */
   reasonsAgainst(device: PeerId): readonly SignedStatement[] {
     const asked = new Set([device]);
     const { counted, grants } = this.state;
@@ -193,14 +198,15 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       for (const { id, by, statement } of this.statements)
         if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
           asked.add(by);
-          // The signer may be back, under another grant.
+          // The signer may have been readmitted under another grant, so also take the removals of the grant that it
+          // used.
           reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
         }
     }
     return reasons;
   }
 
-  /** These statements, after all that they need to count for somebody who knows nothing. */
+  /** These statements, preceded by all that a peer with an empty log needs in order to count them. */
   withDependencies(statements: readonly SignedStatement[]): readonly SignedStatement[] {
     const { counted, grants } = this.state;
     const overruled = this.statements.filter(({ id, statement }) => statement.type === 'remove' && !counted.has(id));
@@ -210,9 +216,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       if (one === undefined || found.has(one)) return;
       take(counted.get(one.statement.place));
       found.add(one);
-      // It speaks for its person.
+      // A claimed device acts for its person only together with its `agree`.
       take(agreements.get(one.id));
-      // The reader may know a removal of its author, and not the removal which overrules that one.
+      // The receiver may know a removal of the statement's author, and not the removal that overrules that one.
       for (const { statement } of overruled as readonly SignedStatement<Removal>[])
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
@@ -225,12 +231,15 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...found];
   }
 
-  /** @param grant see {@link toAgree} */
+  /**
+   * Drafts an `agree` statement.
+   * @param grant see {@link toAgree}
+   */
   agreement(by: PeerId, grant?: string): Agreement {
     return { type: 'agree', ...this.origin(by, grant) };
   }
 
-  /** Backup keys of people whom the person of `by` let in, and whose devices are all out. */
+  /** The spare keys of people whose devices are all out, and whom the person of `by` admitted, directly or not. */
   orphans(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);
     const open = this.state.grants.filter(({ ends }) => ends.length === 0);
@@ -244,7 +253,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 
   protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
     const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
-    // Anybody can claim a device. It speaks from such a grant only if it has no other.
+    // Anybody can claim a device, so it signs under an unanswered claim only if it has no other grant.
     return open.find((grant) => grant.home !== undefined || !this.#isClaimed(grant)) ?? open[0];
   }
 
@@ -264,7 +273,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 }
 
-/** A device with several places has the best of them. A key is no member. */
+/**
+ * Merges the grants of each device: an open one wins, or else the one that keeps most messages. Link keys are left out.
+ */
 function membersIn(grants: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
   const members = new Map<PeerId, Member>();
   for (const grant of grants) {

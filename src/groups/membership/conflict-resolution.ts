@@ -1,12 +1,12 @@
 /**
- * Decides which claims count, when some exclude others, and perhaps each other. Pure.
- *
- * A claim counts if no claim that counts excludes it. Where that leaves a circle, its first claim counts.
+ * Resolves conflicts between claims that exclude each other, such as mutual removals (docs/protocol/membership.md, "A
+ * turn", step 2). A claim counts if no counting claim excludes it. Where that leaves a cycle, the first claim of the
+ * cycle counts. Sans-I/O.
  */
 
 export interface Claim {
   readonly id: string;
-  /** An earlier claim. This one only counts if that one does. */
+  /** The id of an earlier claim, without which this one does not count. */
   readonly needs?: string;
   readonly excludes: ReadonlySet<string>;
 }
@@ -14,15 +14,16 @@ export interface Claim {
 interface Case extends Claim {
   readonly needing: Case[];
   readonly excluding: Case[];
-  /** How many claims may still exclude it. */
+  /** The number of claims that exclude this one and have not been rejected. */
   threats: number;
   counts?: boolean;
 }
 
 /**
- * @param claims the winner of a circle comes first
+ * Decides which claims count.
+ * @param claims in order of priority, which breaks cycles
  * @param pick finds the next winner among the undecided claims, in place of the first
- * @returns the ids of those that count
+ * @returns the ids of the claims that count
  */
 export function resolveConflicts(
   claims: readonly Claim[],

@@ -1,4 +1,7 @@
-/** Removes people from a group, and leaves it: which devices go, who should be heard first, and who has heard of it. */
+/**
+ * Removing people and leaving: picks the devices that go, catches up with members before the removal is signed, and
+ * waits for the delivery of this device's goodbye (its removal of itself).
+ */
 import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
@@ -21,7 +24,7 @@ export interface DeparturesHost {
   readonly people: readonly Person[];
   readonly keepers: readonly Keeper[];
   readonly keepers$: Observable<unknown>;
-  /** The devices that are online: now, and after each change. */
+  /** Emits the devices that are online: now, and after each change. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
   command(run: (core: GroupCore) => void): Promise<void>;
   caughtUp(withinMs: number): Promise<void>;
@@ -30,11 +33,11 @@ export interface DeparturesHost {
   after(delayMs: number): Observable<void>;
 }
 
-/** How long a removal waits for members to come online, and then for their news, in ms (our choice). */
+/** How long a removal waits for members to come online, and then for anti-entropy with them, in ms (our choice). */
 export const CATCH_UP_MS = 2_000;
-/** The polling interval while a removal waits to be in step, in ms (our choice). */
+/** The polling interval while a removal waits for this device to catch up, in ms (our choice). */
 const POLL_INTERVAL_MS = 50;
-/** How long `leave` waits for somebody to take the goodbye, in ms (our choice). Then a farewell takes over. */
+/** How long `leave` waits for a member to receive the goodbye, in ms (our choice). Then `PendingLeaves` takes over. */
 const GOODBYE_MS = 2_000;
 
 export class Departures {
@@ -54,7 +57,8 @@ export class Departures {
   }
 
   /**
-   * @param isPerson whether the other devices and the backup keys of their owner go, too
+   * Removes devices, after catching up with the members who are online.
+   * @param isPerson whether the other devices and the backup keys of their person go, too
    * @param isUrgent whether to go ahead while members are offline
    */
   async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean): Promise<void> {
@@ -101,16 +105,19 @@ export class Departures {
     const isRelayed = devices.some((one) => this.#online.has(one) && !neighbours.includes(one));
     const asked = neighbours.filter((peer) => isRelayed || devices.includes(peer));
     if (asked.length === 0) return;
-    // If the group takes no command, the caller's own one says why.
+    // If the group accepts no command, the caller's own command reports the reason.
     await group.command((core) => core.poll(asked)).catch(() => undefined);
     await group.caughtUp(CATCH_UP_MS);
   }
 
-  /** Members show a restored device their messages only once they have its grant, which takes a few round trips. */
+  /**
+   * Waits until this device is caught up. Members offer a restored device their messages only once they have its grant,
+   * which takes a few round trips.
+   */
   async #isInStep(): Promise<boolean> {
     for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
       let isInStep = false;
-      // A failed command proves nothing, so it counts as not in step.
+      // A failed command proves nothing, so it counts as not caught up.
       await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => undefined);
       if (isInStep || waitedMs >= CATCH_UP_MS) return isInStep;
       await firstValueFrom(this.#group.after(POLL_INTERVAL_MS));
@@ -126,7 +133,7 @@ export class Departures {
   /**
    * Signs this device's goodbye.
    * @param successor becomes the owner in the same event, so that members get both together
-   * @returns whether somebody has it, or nobody needs it
+   * @returns whether a member has received the goodbye, or none needs it
    */
   async signGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
     const group = this.#group;
@@ -142,7 +149,7 @@ export class Departures {
       if (successor) new RoleChanges(roles!).expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
-    // A refused call must not hide the group on our other devices.
+    // Check first: a refused call must not hide the group on the user's other devices.
     if (isIn() || successor) await group.command(expectAllowed);
     const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
     const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
@@ -156,11 +163,12 @@ export class Departures {
       if (core.membership.isIn) core.remove(devicesNow());
     });
     const { members } = group.shell!;
-    // Nobody can bring us back to a group that never had another device.
+    // Nobody can readmit this device to a group that never had another one.
     if (group.people.length === 0 && members.members.size === 1) return true;
-    // A grant that is on its way needs a goodbye, too.
+    // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
-      // Members may have seen numbers that the removal deleted, so a new invite must not use them again.
+      // Members may have seen message numbers that the removal deleted, so this device must not reuse them if it
+      // returns.
       await this.#remember(members.members.get(our)!.upTo);
       return true;
     }
@@ -171,7 +179,10 @@ export class Departures {
     return isTaken;
   }
 
-  /** Saves what this device needs if it returns. @param known the last message number that members can tell it */
+  /**
+   * Saves this device's goodbyes and last message number, in case it returns.
+   * @param known the last message number that members can tell it. Nothing is saved unless its own is higher
+   */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;
     await this.#group.command((core) => void ({ past } = core));
@@ -189,7 +200,10 @@ export class Departures {
   }
 }
 
-/** @param people names of those who may have messages or grants that a removal would delete */
+/**
+ * The error for a removal while members are offline.
+ * @param people names of the members who may have messages or grants that the removal would delete
+ */
 function unheardError(name: string, people: readonly string[]): HearsayError {
   return new HearsayError('HEARSAY_UNREACHABLE', {
     field: 'id',
@@ -199,9 +213,9 @@ function unheardError(name: string, people: readonly string[]): HearsayError {
 }
 
 /**
- * All devices and backup keys that have to go so that the owner of this device has no access: those with a grant of
- * the same person, under any of that person's admissions. A bare claim counts only for a device without another grant,
- * or a member could have others removed along with it.
+ * All devices and backup keys that have to go so that the person who has this device has no access: those with a grant
+ * of the same person, under any of that person's admissions. An unanswered claim counts only for a device without
+ * another grant, or a member could have others removed along with it.
  */
 function devicesWith(device: PeerId, grants: readonly Grant[]): readonly PeerId[] {
   const open = grants.filter(({ isOpen }) => isOpen);

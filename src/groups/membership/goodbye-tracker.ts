@@ -1,4 +1,4 @@
-/** Tracks whether another member has the statement by which this device left a group. */
+/** Tracks whether another member has received this device's goodbye: the removal by which it left the group. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Keeper } from '../group.ts';
 import type { MembershipLog } from './membership-log.ts';
@@ -9,7 +9,7 @@ export class GoodbyeTracker {
   readonly #members: MembershipLog;
   /** Members who are being sent the goodbye, and have not acknowledged it. */
   readonly #sentTo = new Set<PeerId>();
-  /** Members who have it. One who leaves, too, passes it on only if it knows of that, so it stops counting. */
+  /** Members who have the goodbye. One who has left, too, no longer counts, since it may never forward it. */
   readonly #receivers = new Set<PeerId>();
 
   /** The group's keepers, as the core last reported them. */
@@ -19,7 +19,7 @@ export class GoodbyeTracker {
     [this.#our, this.#members] = [our, members];
   }
 
-  /** True while this device has left, others remain, and none of them is known to have heard it. */
+  /** True while this device has left, other members remain, and none of them is known to have the goodbye. */
   get isPending(): boolean {
     const { members } = this.#members;
     if ([...this.#receivers].some((taker) => this.#members.isIn(taker))) return false;
@@ -27,27 +27,30 @@ export class GoodbyeTracker {
     return [...members.values()].some(({ device, isIn }) => isIn && !this.#members.isSpare(device));
   }
 
-  /** Whether a keeper has everything. A former member does not count: those who take it for one do not ask it. */
+  /**
+   * Whether a keeper has all of this device's data. A former member does not count: devices that take it for a member
+   * do not ask it as a keeper.
+   */
   get isAtKeeper(): boolean {
     return this.keepers.some(({ id, hasAll }) => hasAll && !this.#members.members.has(id));
   }
 
-  /** A neighbour is being sent the membership statements that it lacks. */
+  /** Call it when a neighbour is being sent the membership statements that it lacks. */
   sending(peer: PeerId): void {
     if (this.isPending && this.#members.isIn(peer)) this.#sentTo.add(peer);
   }
 
-  /** All that was sent to neighbours has been acknowledged. */
+  /** Call it when neighbours have acknowledged all that was sent to them. */
   delivered(): void {
     for (const peer of this.#sentTo) this.#receivers.add(peer);
   }
 
-  /** The link to a neighbour ended, perhaps before the goodbye got there. */
+  /** Call it when the link to a neighbour ends, which may be before the goodbye got there. */
   lost(peer: PeerId): void {
     this.#sentTo.delete(peer);
   }
 
-  /** A neighbour listed membership statements that it has. */
+  /** Call it with a neighbour's summary of its membership statements. */
   onSummary(peer: PeerId, summary: unknown): void {
     if (summary === undefined || !this.isPending || !this.#members.isIn(peer)) return;
     const ids = asRecord(summary);

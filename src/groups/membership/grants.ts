@@ -1,22 +1,22 @@
-/** Finds the devices that belong together, from the grants of a group. The same for group protocol v1 and v2. */
+/** Grants as every version of `MembershipLog` reports them, and the rule that assigns each to a person. */
 import type { PeerId } from '../../base/ids.ts';
 
-/** One admission of a device. A device that was let in twice has two. */
+/** One admission of a device to a group. A device that was admitted twice has two grants. */
 export interface Grant {
   /** The id of the `add` statement. */
   readonly id: string;
   readonly device: PeerId;
   /** The id of the first grant of the same person. */
   readonly person: string;
-  /** The grant of the device that signed it. `undefined` for the creator. */
+  /** The parent: the grant under which this one was signed. `undefined` for the creator. */
   readonly under: Grant | undefined;
-  /** The signer calls the device its own. It joins the signer's person once it has agreed. */
+  /** True if the signer claims the device as its own. The device joins the signer's person once it has agreed. */
   readonly isOwn: boolean;
-  /** No removal has ended it. */
+  /** True if no removal has ended the grant. */
   readonly isOpen: boolean;
 }
 
-/** Whether the signer calls the device its own, and the device has not agreed. */
+/** Whether the signer claims the device as its own, and the device has signed no `agree`. */
 export function isUnanswered({ id, person, isOwn }: Grant): boolean {
   return isOwn && id === person;
 }

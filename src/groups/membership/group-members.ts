@@ -1,6 +1,6 @@
 /**
  * The part of a group's core that changes its membership log and its keys: it signs this device's statements, merges
- * those of others, and rotates the key. `membership.ts` decides what the statements mean.
+ * those of others, and rotates the key. `membership-log.ts` decides what the statements mean.
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -34,9 +34,13 @@ export interface GroupMembersPort {
   newSecret(): Uint8Array;
   /** The number of the last message that this device has of an author. */
   lastMessageOf(device: PeerId): number;
-  /** The members changed. @param inside the neighbours who were members @returns the messages that stopped counting */
+  /**
+   * Called after the members have changed.
+   * @param inside the neighbours who were members before
+   * @returns the messages that stopped counting
+   */
   changed(inside: readonly PeerId[]): readonly Entry[];
-  /** This device has signed its profile or a confirmation. */
+  /** Called after {@link GroupMembers.introduce} has signed something, such as a profile. */
   introduced(): void;
 }
 
@@ -44,15 +48,17 @@ export class GroupMembers {
   readonly #port: GroupMembersPort;
   readonly #members: MembershipLog;
   readonly #rotation: RotationSchedule;
-  /** The secret and the public half of this device's key for letters. */
+  /** This device's X25519 key for sealed boxes. The next field caches its public half. */
   #boxSecretKey: Uint8Array | undefined;
   #boxPublicKey: Uint8Array | undefined;
   /** Whether this device was a member, and not suspended, after the last merge. */
   isIn: boolean;
-  /** Counts the changes of the members and the secrets. After each, more of what others broadcast may be readable. */
+  /**
+   * Counts the changes of members and secrets. After each, broadcasts that were unreadable may have become readable.
+   */
   keyChanges = 0;
 
-  /** Call it after the saved statements are in `port.members`. */
+  /** The saved statements must be in `port.members` already. */
   constructor(port: GroupMembersPort) {
     this.#port = port;
     this.#members = port.members;
@@ -61,25 +67,30 @@ export class GroupMembers {
     this.isIn = this.#isActive(port.our);
   }
 
-  /** Whether a neighbour takes this device for a member, and all that it has is here. */
+  /** Whether a neighbour takes this device for a member, and this device has caught up with it. */
   get isInStep(): boolean {
     return this.#port.sync.isCaughtUp && this.#port.sync.hasSummary('secrets');
   }
 
-  /** Call it every few seconds. */
+  /** Signs overdue statements, and rotates the key if that is due. Call it every few seconds. */
   tick(): void {
     this.introduce();
     this.#rotateIfDue();
   }
 
-  /** @param before devices that came by the same link. If one of them was removed, the link lets in nobody else */
+  /**
+   * Signs a grant for a device, unless it is a member.
+   * @param before devices that came by the same link. If one of them was removed, the link admits nobody else
+   */
   admit(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
     if (this.#isActive(device)) return;
     if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
     this.#grant(device, isOwn, name, false);
   }
 
-  /** Signs a grant for another device of our user, without the user's word. A removal of the device prevails. */
+  /**
+   * Signs a grant for another device of the user, without asking the user. A concurrent removal of the device prevails.
+   */
   claim(device: PeerId, name: string): void {
     this.#grant(device, true, name, true);
   }
@@ -90,21 +101,23 @@ export class GroupMembers {
     this.publish(this.#members.admit(device, isOwn, name, this.#port.now(), isAutomatic));
   }
 
-  /** Why this device cannot remove these, if it cannot. The last removal that it can sign is kept for leaving. */
+  /**
+   * The reason why this device cannot remove these devices, if there is one. Its last removal is reserved for leaving.
+   */
   refusalToRemove(devices: readonly PeerId[]): string | undefined {
     if (!this.isIn) return 'not-a-member';
     if (new Set([...devices, this.#port.our]).size > this.#members.removalsLeft) return 'no-removals-left';
     return devices.every((one) => this.#members.mayRemove(one)) ? undefined : 'not-yours';
   }
 
-  /** Refuses the current event unless this device can remove these. */
+  /** Refuses the current event unless this device can remove these devices. */
   expectRemovable(devices: readonly PeerId[]): void {
     const refusal = this.refusalToRemove(devices);
     if (refusal !== undefined) this.#refuse(refusal);
   }
 
   /**
-   * Removes devices, perhaps this one. If it stays, the key rotates.
+   * Removes devices, perhaps this one. If this device stays, the key rotates.
    * @param unseen ids of statements that the devices signed for backups, which go on working
    */
   remove(devices: readonly PeerId[], unseen: readonly string[]): void {
@@ -129,8 +142,9 @@ export class GroupMembers {
   }
 
   /**
-   * Call it before this device encrypts anything new. A device that leaves cannot make the next key, so the first
-   * member to write, or to tick, does. If all did at once, a large group would get hundreds.
+   * Rotates the key if a former member may have it. Call it before this device encrypts anything new. A device that
+   * leaves cannot make the next key, so the first member to write or to tick does. If all rotated at once, a large
+   * group would get hundreds of secrets.
    */
   rotateIfStale(): void {
     const { our, ring } = this.#port;
@@ -139,8 +153,9 @@ export class GroupMembers {
   }
 
   /**
-   * Reads a letter with secrets and the statements that name them. Without secrets, its writer asks for them.
-   * @returns whether it is for this device
+   * Opens a sealed box from a keeper's mailbox, and merges its epoch secrets and statements. A box without secrets is a
+   * request for them.
+   * @returns whether the box is for this device
    */
   receiveSealedBox(letter: Uint8Array): boolean {
     const { ring, sync, keepers, isGenuine } = this.#port;
@@ -154,7 +169,11 @@ export class GroupMembers {
     return true;
   }
 
-  /** @param statements with verified signatures @returns whether any was new */
+  /**
+   * Merges statements into the log, saves it, and reports the consequences.
+   * @param statements with verified signatures
+   * @returns whether any was new
+   */
   merge(statements: readonly Uint8Array[]): boolean {
     const { our, sync, outcome } = this.#port;
     const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
@@ -177,7 +196,7 @@ export class GroupMembers {
     return true;
   }
 
-  /** Takes those secrets from the group's earlier topic that a statement names, and that this device lacks. */
+  /** Imports epoch secrets from the topic that the group had before its upgrade, if a statement names them. */
   importSecrets(secrets: readonly Uint8Array[]): void {
     const { ring, sync } = this.#port;
     if (!ring.addNamed(secrets, this.#members.secrets)) return;
@@ -185,7 +204,7 @@ export class GroupMembers {
     sync.changed();
   }
 
-  /** Signs that the group goes on under protocol v3, unless a member has. */
+  /** Signs the statement that upgrades the group to protocol v3, unless a member has done so. */
   announceUpgrade(): void {
     const { keepers, now } = this.#port;
     if (!this.isIn || this.#members.isUpgraded !== false) return;
@@ -206,7 +225,7 @@ export class GroupMembers {
     return this.#members.isIn(device) && !this.#members.suspended.includes(device);
   }
 
-  /** A removal keeps only the messages and grants that its author had seen. */
+  /** Warns of lost messages and grants: a removal keeps only those that its author had seen. */
   #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[]): void {
     const counts = new Map<PeerId, number>();
     for (const { author } of dropped) {
@@ -237,7 +256,7 @@ export class GroupMembers {
         reason:
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
-    // Repeats the removal, if this device has the right.
+    // Signs the removal again, if this device has the authority.
     this.introduce();
     // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
@@ -251,7 +270,7 @@ export class GroupMembers {
     return isNews;
   }
 
-  /** Members who are away get the new secret in letters. */
+  /** Publishes statements that may name a new epoch secret. Offline members get that secret in sealed boxes. */
   #publishWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
     const { ring, keepers, newSecret } = this.#port;
     const before = this.#members.secrets.join();
@@ -264,7 +283,7 @@ export class GroupMembers {
     if (this.#members.secrets.join() !== before) keepers.writeSecrets();
   }
 
-  /** Replaces the key. Call it only while this device is a member. */
+  /** Rotates the group key. Call it only while this device is a member. */
   rotate(): void {
     this.#publishWithSecret((makeSecret) => this.#members.rotateKey(makeSecret));
     assert(
@@ -284,10 +303,12 @@ export class GroupMembers {
     if (this.#rotation.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
   }
 
-  /** Signs what others should know about this device, and do not. */
+  /**
+   * Signs the statements that are due from this device: its `agree` and profile, confirmations, and repeated removals.
+   */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;
-    // Each device has a key for letters of its own, and says so first of all.
+    // A device makes its sealed-box key with its first statement. So a saved log without that key came from a backup.
     const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
     const key = (): Uint8Array => {
       if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));

@@ -1,6 +1,8 @@
 /**
- * The interface of a membership log: queries, and the statements to sign. `first-members.ts` has the rules of group
- * protocol v1, `later-members.ts` those of v2, `v3/` those of v3, and `upgrade/` adds earlier statements to these.
+ * The interface of a membership log: the replicated set of signed statements from which each device computes the
+ * members, their roles and the group key (docs/protocol/membership.md). It answers queries, and drafts the statements
+ * to sign. `v1/`, `v2/` and `v3/` implement it for each version of the group protocol, and `upgrade/` for a v3 group
+ * that began under an earlier one.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { Grant } from './grants.ts';
@@ -16,11 +18,14 @@ export interface OwnProfile {
   readonly past?: PastMembership | undefined;
 }
 
-/** All that a device remembers of a group that it left, in case it returns by a member who has not heard of that. */
+/**
+ * The record that a device retains of a group that it left. It needs this if a member who has not received its goodbye
+ * readmits it.
+ */
 export interface PastMembership {
-  /** The signed removals by which it left. */
+  /** The signed removals by which the device left. */
   readonly goodbyes: readonly Uint8Array[];
-  /** The number and the Lamport timestamp of its last message. */
+  /** The sequence number of the device's last message. `order` is that message's Lamport timestamp. */
   readonly number: number;
   readonly order: number;
 }
@@ -28,43 +33,49 @@ export interface PastMembership {
 /** A device that is, or was, in the group. */
 export interface Member {
   readonly device: PeerId;
-  /** The person's first device. */
+  /** The id of the device's person, which is the id of that person's first device. */
   readonly person: PeerId;
   readonly isIn: boolean;
-  /** The last message that counts. `Infinity` for members. */
+  /** The number of the device's last message that counts. `Infinity` while it is a member. */
   readonly upTo: number;
-  /** Set if the device was removed and let in again as another person: whose it was, and up to which message. */
+  /**
+   * Set if the device was removed and readmitted as another person: its former person, and its last message as theirs.
+   */
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
 export type MemberRole = 'owner' | 'admin' | 'member' | 'reader';
 
-/** A member's offer to be the owner from now on, which this device has not accepted. */
+/** A succession that proposes a new owner, and that this device has not accepted. */
 export interface SuccessionProposal {
-  /** The id of its `succession` statement. */
+  /** The id of the `succession` statement. */
   readonly id: string;
   /** A device of the proposed owner. */
   readonly owner: PeerId;
-  /** The device that signed it. */
+  /** The device that signed the succession. */
   readonly by: PeerId;
-  /** True if a former owner has signed it beside the handover that this device follows. */
+  /** True if a former owner has signed this succession beside the handover that this device follows. */
   readonly isRival: boolean;
 }
 
 /** Roles and ownership, in the versions of the group protocol that have them. */
 export interface Roles {
-  /** `member` for a device that is out. */
+  /** The device's role. `member` for a device that is not in the group. */
   roleOf(device: PeerId): MemberRole;
   readonly inviters: InvitePolicy;
   /** Whether this device's role allows it to admit other people. */
   readonly mayInvite: boolean;
   readonly proposals: readonly SuccessionProposal[];
-  /** Whether the device wrote this message as a reader. It is stored, since the next one names its hash. */
+  /**
+   * Whether the device wrote this message as a reader. A void message is still stored, since the next names its hash.
+   */
   isVoid(device: PeerId, number: number): boolean;
-  /** The same as ranges of numbers, in order, for each device that a restriction covers. Computed at each call. */
+  /**
+   * The numbers of void messages as ascending ranges, for each device that a restriction covers. Computed at each call.
+   */
   voidRanges(): ReadonlyMap<PeerId, readonly (readonly [after: number, upTo: number])[]>;
   /**
-   * The statement that ends the restrictions of the person with these devices, to sign as in `Membership`.
+   * The statement that ends the restrictions of the person with these devices, for this device to sign.
    * @param lastOf the number of the last message that this node has of a device
    */
   release(devices: readonly PeerId[], lastOf: (device: PeerId) => number): Iterable<object>;
@@ -73,14 +84,14 @@ export interface Roles {
 }
 
 export interface MembershipLog {
-  /** `undefined` before group protocol v3. */
+  /** Roles and ownership. `undefined` before group protocol v3. */
   readonly roles?: Roles;
   /** Whether a member has announced the upgrade to v3. `undefined` except in group protocol v2. */
   readonly isUpgraded?: boolean;
   /** Whether a member has signed no profile under this version, so that it may still be in an earlier topic. */
   isBehind?(device: PeerId): boolean;
   readonly members: ReadonlyMap<PeerId, Member>;
-  /** The hashes of the secrets that members need besides the first one. In order, and the same for all. */
+  /** The hashes of the current epoch secrets, sorted so that all members derive the same key. */
   readonly secrets: readonly string[];
   /** All grants that count, open or ended, from the creator downwards. */
   readonly grants: readonly Grant[];
@@ -89,71 +100,94 @@ export interface MembershipLog {
   mayRead(device: PeerId): boolean;
   /** True if a device that is out may have the current key, so that nothing new may be encrypted with it. */
   readonly isKeyStale: boolean;
-  /** Members who were removed, and count again by accident (`key-access.ts`). They may read nothing. */
+  /**
+   * Devices whose removal was undone by a concurrent change (`key-access.ts`). They count as members, and get no data.
+   */
   readonly suspended: readonly PeerId[];
   /** Devices that are no members, since a removal of their grant's signer does not keep that grant. */
   readonly uncounted: readonly PeerId[];
-  /** Whether a removal names that grant, which nobody may have seen. */
+  /** Whether a removal names that grant. The grant itself need not have arrived. */
   isRevoked(grant: string): boolean;
   /** Whether the device has ever signed its profile. */
   hasProfile(device: PeerId): boolean;
   /** Whether the device is out, and did not leave by itself. */
   isRemoved(device: PeerId): boolean;
-  /** Whether it is the spare key of a backup, and no device that somebody uses. */
+  /** Whether the device is only the spare key of a backup. */
   isSpare(device: PeerId): boolean;
   nameOf(person: PeerId): string;
-  /** The key for letters to that device, if we know one. */
+  /** The device's public key for sealed boxes, if its profile has arrived. */
   sealedBoxKey(device: PeerId): Uint8Array | undefined;
-  /** Whether there is room for one more grant by this device. @param isOwn for another device of our user */
+  /**
+   * Whether there is room for one more grant by this device.
+   * @param isOwn for another device of the local user
+   */
   mayAdd(isOwn?: boolean): boolean;
   mayRemove(device: PeerId): boolean;
   /** How many more removals this device can sign, its own included. */
   readonly removalsLeft: number;
-  /** Whether a neighbour gets nothing but {@link proofFor}: it is not in, as far as we know. */
+  /** Whether a neighbour is no member as far as this device knows, and so gets nothing but {@link proofFor}. */
   isOutside(peer: PeerId): boolean;
-  /** The signed statements that show why that peer is out, or else why we are in. By id. */
+  /** The signed statements that prove that the peer is out, or else that this device is in, by id. */
   proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array>;
-  /** The signed statements that name the {@link secrets}, after those that let their authors in. */
+  /** The signed statements that name the {@link secrets}, preceded by those that admitted their authors. */
   readonly keyProof: readonly Uint8Array[];
-  /** For each removal that counts, newest first: the signed statements that let its author in, and then the removal. */
+  /**
+   * For each removal that counts, newest first: the signed statements that admitted its author, and then the removal.
+   */
   readonly removalProofs: readonly (readonly Uint8Array[])[];
-  /** Whether this device is out by its own word. */
+  /** Whether this device is out because it left, and was not removed. */
   readonly hasLeft: boolean;
   /** The signed removals by which this device left. */
   readonly goodbyes: readonly Uint8Array[];
-  /** The signed statement with the key for letters to us, after those that let us in. */
+  /**
+   * This device's signed profile, which has its sealed-box key, preceded by the statements that admitted the device.
+   */
   readonly profileProof: readonly Uint8Array[];
 
-  /** The signed statements that we store, by id. @param isExtended those that members of the first version cannot read */
+  /**
+   * The stored statements, by id.
+   * @param isExtended selects the replica `more` in place of `roll`. In v1 it has the statements that release 8aa7245
+   *   cannot read, and in an upgraded group all statements of v1
+   */
   signed(isExtended: boolean): ReadonlyMap<string, Uint8Array>;
   /** The id of a signed statement. */
   idOf(signed: Uint8Array): string;
   has(id: string): boolean;
-  /** Whether we have that statement, or had it and could not use it. */
+  /** Whether the statement is stored, or was received and dropped. Anti-entropy does not request it then. */
   knows(id: string): boolean;
-  /** Notes that somebody gave these. Call it after {@link merge}. */
+  /** Records that a peer sent these statements, for {@link knows}. Call it after {@link merge}. */
   noteReceived(ids: readonly string[]): void;
-  /** This device's newest statements that members of the first version do not pass on. */
+  /** This device's newest statements that release 8aa7245 does not forward. Empty except in group protocol v1. */
   newest(max: number): readonly Uint8Array[];
-  /** Adds statements whose signature is right. @returns whether anything changed */
+  /**
+   * Adds statements whose signatures the caller has verified.
+   * @returns whether anything changed
+   */
   merge(signed: readonly Uint8Array[]): boolean;
 
-  // Statements for this device to sign. Sign each, and merge it before you ask for the next one.
+  // The methods below yield statements for this device to sign. Sign and merge each before asking for the next.
 
-  /** @param isAutomatic no user asked for it, so it gives way to a removal of the device that this node has not seen */
+  /**
+   * Admits a device.
+   * @param isAutomatic no user asked for the grant, so it yields to a removal of the device that this node has not seen
+   */
   admit(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean): Iterable<object>;
   /**
-   * @param devices with the last message of each that counts
-   * @param newSecret makes one, and returns its hash
-   * @param unseen ids of what they have signed, and nobody has seen yet: that counts all the same
+   * Removes devices, and rotates the key if this device stays.
+   * @param devices each with the number of its last message that counts
+   * @param newSecret makes an epoch secret, and returns its hash
+   * @param unseen ids of statements that the devices signed and nobody has seen yet, and that are to count all the same
    */
   remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object>;
   /** Ends a grant that nobody has seen yet: that of an unused backup. Yields nothing if it has ended already. */
   revoke(grant: string): Iterable<object>;
-  /** A new secret takes the place of all others. */
+  /** Replaces all epoch secrets by a new one. */
   rotateKey(newSecret: () => string): Iterable<object>;
   /** Announces the upgrade to v3. Only group protocol v2 has it. */
   upgrade?(): Iterable<object>;
-  /** The statements that this device still owes the group. @param key for letters to this device */
+  /**
+   * The statements that are due from this device, such as its profile.
+   * @param key returns its public key for sealed boxes
+   */
   introduce(profile: OwnProfile, nowMs: number, key: () => Uint8Array): Iterable<object>;
 }

@@ -1,37 +1,37 @@
-/** The result of a census, which the membership rules of group protocols v2 and v3 have in common. Pure. */
+/** The result of evaluating a membership log, in the form that group protocol v2 and v3 share. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Removal, SignedStatement } from './statements.ts';
 
-/** A place in the group, made by one `add`. A device that was let in twice has two. */
+/** A grant that counts: the admission of a device by one `add`. A device that was admitted twice has two. */
 export interface EvaluatedGrant {
   readonly add: string;
   readonly device: PeerId;
   readonly isKey: boolean;
-  /** The count of the `add`. Of a person's devices, the one with the lowest was there first. */
+  /** The `count` of the `add`, or 0 for a person's first grant. The lowest marks the person's most senior device. */
   readonly since: number;
-  /** The place of the device that let it in. */
+  /** The parent: the grant under which this one was signed. */
   readonly under: EvaluatedGrant | undefined;
-  /** The first place of the same person. `undefined` if it is this one. */
+  /** The first grant of the same person. `undefined` if this is the first. */
   readonly home: EvaluatedGrant | undefined;
-  /** The removals that ended it. */
+  /** The counting removals that end this grant. Empty while it is open. */
   readonly ends: SignedStatement<Removal>[];
 }
 
-/** What the statements add up to. */
+/** The grants and statements that count in a membership log. */
 export interface MembershipState {
   readonly grants: readonly EvaluatedGrant[];
   /** The statements that count. */
   readonly counted: ReadonlyMap<string, SignedStatement>;
-  /** What members store and pass on: also statements that would count if somebody corrects a removal. */
+  /** The statements that members store and forward. They include some that would count if a removal were corrected. */
   readonly stored: ReadonlyMap<string, SignedStatement>;
 }
 
-/** The person who has that place, by the person's first one. */
+/** The person who holds a grant, represented by that person's first grant. */
 export function personAt(grant: EvaluatedGrant): EvaluatedGrant {
   return grant.home ?? grant;
 }
 
-/** The last message of a device that a removal keeps. */
+/** The number of the device's last message that a removal keeps. */
 export function lastOf({ upTo, last }: Removal, device: PeerId): number {
   return last === undefined ? upTo : (last.get(device) ?? 0);
 }

@@ -1,7 +1,7 @@
 /**
- * Neighbours who are not in the group, as far as we know: people who were removed, and newcomers whom we have not heard
- * of. They get the statements that say why they are out, or why we are in, and nothing else. What they say waits until
- * we know that they are members. Pure.
+ * Gates anti-entropy with neighbours who are not known to be members: removed devices, and newcomers whose grant has
+ * not arrived. They get only the statements that prove that they are out, or that this device is in. Their other
+ * messages are queued until they turn out to be members. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -12,21 +12,21 @@ import { idsOf } from '../sync/replicas.ts';
 import { partsOf } from '../sync/anti-entropy.ts';
 import type { SyncMessage } from '../sync/anti-entropy.ts';
 
-/** Under this name, everybody gets statements about members. */
+/** The replica that holds the membership log. It is the only one that non-members can exchange. */
 export const MEMBERSHIP_REPLICA = 'roll';
-/** How many ticks we listen to somebody who has left: the last words may be on their way (our choice: 5 to 10 s). */
+/** Ticks for which a device that has left may still deliver its last messages (our choice: 5 to 10 s). */
 const LEAVE_GRACE_TICKS = 2;
-/** Neighbours that may wait, and messages of each (our choice: more than come at one moment). */
+/** The most neighbours with a queue, and the most messages in each (our choice: more than come at one moment). */
 const MAX_WAITING = 16;
 
 const FIRST_PAUSE_TICKS = 2;
-/** The longest pause before we tell a removed neighbour again, in ticks (our choice: five minutes). */
+/** The longest back-off before a removed neighbour is told again, in ticks (our choice: five minutes). */
 const MAX_PAUSE_TICKS = 64;
 
 export interface NonMembersPort {
   readonly members: MembershipLog;
   send(to: PeerId, message: SyncMessage): void;
-  /** Forgets what a neighbour has said. */
+  /** Drops the anti-entropy state of a neighbour. */
   forget(peer: PeerId): void;
 }
 
@@ -34,10 +34,10 @@ export class NonMembers {
   readonly #port: NonMembersPort;
   readonly #members: MembershipLog;
   readonly #waiting = new Map<PeerId, readonly SyncMessage[]>();
-  /** Neighbours who have left by themselves, with the ticks that are left for their last words. */
+  /** Neighbours who have left by themselves, each with the remaining ticks of its grace period. */
   readonly #leaving = new Map<PeerId, number>();
 
-  /** Removed neighbours who have not shown that they know it. With a full disk, one could not save the news. */
+  /** Removed neighbours who have not shown that they have their removal. One with a full disk could not save it. */
   readonly #unaware = new Map<PeerId, { retries: number; ticks: number }>();
 
   constructor(port: NonMembersPort) {
@@ -45,14 +45,17 @@ export class NonMembers {
     this.#members = port.members;
   }
 
-  /** Whether that neighbour may learn this. What it asks for is up to the replicas. */
+  /** Whether the neighbour may get this message: a non-member gets no summaries. The replicas check its requests. */
   mayGet(peer: PeerId, { type }: SyncMessage): boolean {
     return type !== 'have' || !this.#members.isOutside(peer);
   }
 
-  /** The members changed. @param inside the neighbours who were in */
+  /**
+   * Call it after the members have changed.
+   * @param inside the neighbours who were members before
+   */
   membersChanged(inside: readonly PeerId[]): void {
-    // A stranger may just have shown the grant by which we know why it is out.
+    // A stranger may just have sent its grant, from which this device can tell why it is out.
     for (const peer of this.#waiting.keys())
       if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))
@@ -60,7 +63,7 @@ export class NonMembers {
       else this.#turnAway(peer);
   }
 
-  /** Call it every few seconds. */
+  /** Repeats proofs that are due, and ends grace periods. Call it every few seconds. */
   tick(): void {
     for (const [peer, wait] of this.#unaware) {
       if (!this.#members.isOutside(peer)) this.#unaware.delete(peer);
@@ -78,18 +81,21 @@ export class NonMembers {
     }
   }
 
-  /** The link to a neighbour has ended. It hears the reasons at the next one. */
+  /** Call it when the link to a neighbour ends. The neighbour gets the proof of its removal on its next link. */
   left(peer: PeerId): void {
     this.#unaware.delete(peer);
   }
 
-  /** @returns the part of a message that counts now */
+  /**
+   * Filters a neighbour's message.
+   * @returns the part that anti-entropy may process now
+   */
   receive(from: PeerId, message: SyncMessage): SyncMessage | undefined {
     if (message.type === 'hello' || !this.#members.isOutside(from)) return message;
     const isLeaving = this.#leaving.has(from);
     if (message.type === 'give') return isLeaving || message.name === MEMBERSHIP_REPLICA ? message : undefined;
     if (message.type === 'want' && message.name === MEMBERSHIP_REPLICA) return this.#sendProof(from);
-    // A newcomer whom we do not know yet asks again if it gets no answer.
+    // A newcomer whose grant has not arrived asks again if it gets no answer.
     if (message.type === 'want' && message.name !== '') return this.#members.members.has(from) ? message : undefined;
     if (message.type === 'want') this.#offerProof(from);
     else if (isLeaving) return message;
@@ -104,7 +110,7 @@ export class NonMembers {
     return summary === undefined ? undefined : { type: 'have', summaries: { [MEMBERSHIP_REPLICA]: summary } };
   }
 
-  /** What those said who are members by now. */
+  /** Drains the queued messages of neighbours who have become members. */
   *admitted(): Iterable<readonly [from: PeerId, message: SyncMessage]> {
     for (const [peer, messages] of this.#waiting) {
       if (this.#members.isOutside(peer)) continue;
@@ -118,7 +124,7 @@ export class NonMembers {
     this.#offerProof(peer);
   }
 
-  /** Says which statements it can ask for. */
+  /** Sends a non-member the ids of the statements that it may request. */
   #offerProof(peer: PeerId): void {
     if (this.#members.isRemoved(peer) && !this.#unaware.has(peer))
       this.#unaware.set(peer, { retries: 0, ticks: FIRST_PAUSE_TICKS });

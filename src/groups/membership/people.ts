@@ -1,13 +1,15 @@
-/** Puts the devices of a group together to people. Pure. */
+/** Groups the devices of a membership log by person. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import { claimantOf, isUnanswered } from './grants.ts';
 import type { KnownPerson } from '../core/updates.ts';
 import type { MembershipLog, MemberRole } from './membership-log.ts';
 
-/** The roles, from the highest. */
+/** The roles, from the highest to the lowest. */
 export const RANKS: readonly MemberRole[] = ['owner', 'admin', 'member', 'reader'];
 
-/** Everybody who is, or was, in the group. A suspended device shows as out, which it is about to be. */
+/**
+ * Every person who is or was in the group. A suspended device shows as out, since its removal is about to be repeated.
+ */
 export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
   const claimed = claimedIn(log);
@@ -32,8 +34,8 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
 }
 
 /**
- * Devices that somebody let in as their own and that have been offline since, each with that person. A device that has
- * spoken decides for itself, so nobody can claim the messages of another.
+ * Maps each claimed device that has signed no profile to the person who claims it. A device with a profile decides for
+ * itself, so nobody can claim the messages of another.
  */
 function claimedIn(log: MembershipLog): ReadonlyMap<PeerId, PeerId> {
   const { grants } = log;

@@ -1,58 +1,61 @@
-/** The statements that members of a group sign about each other. Pure. */
+/**
+ * The types of the signed membership statements of group protocol v2 and v3 (docs/protocol/membership.md, "Statements",
+ * and appendix-v2.md). Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 
-/** In place of the statement that lets the creator in. */
+/** The id of the creator's grant, which no `add` makes. */
 export const CREATION = 'creation';
 
-/** Where a statement comes from. */
+/** The fields that every statement has. */
 interface Origin {
-  /** The statement that let the author in, or {@link CREATION}. */
+  /** The id of the grant under which the author signs, or {@link CREATION}. */
   readonly place: string;
-  /** One more than the highest that the author's person has used. It stands for a time that no clock can spoil. */
+  /** A Lamport timestamp within one person: one more than the highest that the author's person has used. */
   readonly count: number;
 }
 
-/** Lets a device in. `isOwn`: it belongs to the person who says so, once it agrees. Otherwise it is a new person. */
+/** Admits a device. With `isOwn`, it joins the author's person once it agrees. Otherwise it is a new person. */
 export interface Add extends Origin {
   readonly type: 'add';
   readonly device: PeerId;
   readonly isOwn: boolean;
   readonly name: string;
-  /** It is no device, but a key that can let one in: that of a link or of a backup. */
+  /** True if `device` is the key of an invite link: no member, but able to admit one device. */
   readonly isKey?: boolean | undefined;
-  /** Set if a node signed it without its user's word: how many ended grants of the device it knew. */
+  /** Set if a node signed the grant without asking its user: how many ended grants of the device it knew. */
   readonly knew?: number | undefined;
   /** In v3: the succession that the author follows. */
   readonly reign?: string;
 }
 
-/** Ends places of a device. Members remove themselves to leave. */
+/** Ends grants. A member leaves by removing itself, which is called a goodbye. */
 export interface Removal extends Origin {
   readonly type: 'remove';
-  /** Only in v2. A removal of v3 has one grant in `ends`, and names no device. */
+  /** The removed device, in v2. A removal of v3 has one grant in `ends`, and names no device. */
   readonly device?: PeerId | undefined;
   readonly ends: readonly string[];
-  /** The device's statements that still count. */
+  /** The ids of the removed device's statements that still count. */
   readonly keeps: readonly string[];
-  /** The device's last message that still counts. */
+  /** The number of the removed device's last message that still counts. */
   readonly upTo: number;
-  /** Set in an `expel` of v3, which ends all grants of a person. It takes the place of `upTo`. */
+  /** Set in an `expel` of v3, which ends all grants of a person. It replaces `upTo`. */
   readonly last?: Positions;
   /** In a goodbye of v3: how many other grants of its device the author knew to have ended. */
   readonly knew?: number | undefined;
-  /** In v3: it ends the grant of a backup that nobody has seen, so its author never forgets it. */
+  /** In v3: true if the removal ends a backup's grant that nobody has seen, so its author never forgets the removal. */
   readonly isRevocation?: boolean | undefined;
 }
 
-/** The last message of each device. A device that is not listed has 0. */
+/** The number of the last message of each device. A device that is not listed has 0. */
 export type Positions = ReadonlyMap<PeerId, number>;
 
-/** A device agrees to belong to the person who let it in. */
+/** A device agrees to belong to the person who claimed it. */
 export interface Agreement extends Origin {
   readonly type: 'agree';
 }
 
-/** What the person is called, and the key for letters to this device. */
+/** Publishes the person's name, and the device's X25519 key for sealed boxes. */
 export interface ProfileStatement extends Origin {
   readonly type: 'profile';
   readonly name: string;
@@ -61,14 +64,14 @@ export interface ProfileStatement extends Origin {
   readonly reign?: string;
 }
 
-/** A new part of the group's key, in place of others. */
+/** Rotates the group key: names a new epoch secret by its hash, and the statements that it replaces. */
 export interface NewSecret extends Origin {
   readonly type: 'secret';
   readonly hash: string;
   readonly replaces: readonly string[];
   /** The first 8 bytes of the id of each grant that the author knew to have ended. See `key-access.ts`. */
   readonly out?: Uint8Array | undefined;
-  /** In v3: the count of the newest {@link Forget} that the author knew at each place. */
+  /** In v3: the count of the newest {@link Forget} that the author knew at each grant. */
   readonly forgot?: ReadonlyMap<string, number> | undefined;
 }
 
@@ -89,7 +92,7 @@ export interface Release extends Origin {
   readonly last: Positions;
 }
 
-/** Who may invite: all members but readers, or only the owner and the admins. */
+/** The invite policy: all members but readers may invite, or only the owner and the admins. */
 export type InvitePolicy = 'members' | 'admins';
 
 interface Roles extends Origin {
@@ -100,7 +103,7 @@ interface Roles extends Origin {
   readonly voids: readonly string[];
 }
 
-/** The owner names the admins. */
+/** The owner names the admins, and sets the invite policy. */
 export interface Charter extends Roles {
   readonly type: 'charter';
   readonly replaces: readonly string[];
@@ -118,10 +121,12 @@ export interface Forget extends Origin {
   readonly keeps: readonly string[];
 }
 
-/** Of a later version. We only store it and pass it on. */
+/** A statement of a type that this release does not know. It is stored and forwarded, and has no effect. */
 interface Unknown extends Origin {
   readonly type: 'unknown';
-  /** In v2: its type is `upgrade`. Release 9ff840f does not know that one, so it counts like any unknown type. */
+  /**
+   * In v2: true if the type is `upgrade`. Release 9ff840f does not know that type, so it counts like any unknown one.
+   */
   readonly isUpgrade?: boolean;
 }
 
@@ -136,12 +141,13 @@ export interface SignedStatement<S extends Statement = Statement> {
   readonly signed: Uint8Array;
 }
 
-/** Devices that one device can let in or remove, in its life (our choice). */
+/** In v2: the `add` statements, and the removals, that a device can sign under one grant (our choice). */
 export const MAX_PER_GRANT = 128;
-/** Secrets that a new one can replace: two for each of 256 devices. */
+/** The most statements that a `secret` can replace: two for each of 256 devices. */
 export const MAX_REPLACED = 512;
 /**
- * Statements of each type that a place can have: of the last three, the newest, and room for what a removal keeps.
+ * In v2: the statements of each type that count at one grant. Of the last three types the newest stay, and their quotas
+ * leave room for those that a removal keeps.
  */
 export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   add: MAX_PER_GRANT,
@@ -152,7 +158,9 @@ export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   unknown: 16,
 };
 
-/** By count. Equal ones happen if somebody cheats, or if two devices speak at once. */
+/**
+ * Orders statements by `count`, and then by id. Counts are equal if two devices sign concurrently, or if one cheats.
+ */
 export function byAge(a: SignedStatement, b: SignedStatement): number {
   return a.statement.count - b.statement.count || (a.id < b.id ? -1 : 1);
 }

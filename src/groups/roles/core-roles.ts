@@ -1,6 +1,6 @@
 /**
- * The part of a group's core for roles. It reports changes of roles, and keeps readers from writing.
- * `role-changes.ts` builds this device's own changes on it.
+ * The part of a group's core that enforces roles (docs/roles.md). It reports changes of roles, and keeps readers from
+ * writing. `role-changes.ts` builds this device's own changes on it.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog, MessageFields } from '../messages/log.ts';
@@ -28,7 +28,7 @@ export class CoreRoles {
   readonly voids: VoidFilter;
   readonly port: CoreRolesPort;
   readonly #roles: Roles;
-  /** As of the last event. */
+  /** The roles as of the end of the last event. */
   #state: RoleState;
   #lastOwner: PeerId | undefined;
 
@@ -41,7 +41,10 @@ export class CoreRoles {
     port.kept.voids = new VoidQuota(port.members, port.log);
   }
 
-  /** Call it in each event, after everything that may change the members. */
+  /**
+   * Reports changes of roles, and signs what they require. Call it in each event, after all that may change the
+   * members.
+   */
   review(): void {
     const { event, members, membership } = this.port;
     const before = this.#state;
@@ -68,7 +71,9 @@ export class CoreRoles {
     return [...this.port.members.members.keys()].find((device) => this.#roles.roleOf(device) === 'owner');
   }
 
-  /** Ends a restriction of our user that a promotion had not seen, or that a takeover has kept. */
+  /**
+   * Ends a restriction of the local user as an officer: one that a promotion had not seen, or that a takeover has kept.
+   */
   releaseOfficer(): void {
     const { our, members, log } = this.port;
     const role = voidRangesOf(members).silences(our) ? this.#roles.roleOf(our) : undefined;
@@ -84,7 +89,10 @@ export class CoreRoles {
     keepers.run((keeping) => keeping.hurry(event.nowMs, 'roll'));
   }
 
-  /** @returns whether there is no refusal */
+  /**
+   * Refuses the current event if there is a reason.
+   * @returns whether there is none
+   */
   expect(refusal: string | undefined): boolean {
     if (refusal !== undefined) this.port.event.refuse(refusal);
     return refusal === undefined;

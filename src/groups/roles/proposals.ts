@@ -1,4 +1,4 @@
-/** The open proposals of a group, by person. Pure. */
+/** Lists the open proposals of a new owner, by person. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Proposal } from '../group.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -7,7 +7,7 @@ import { memoizedPerState } from './memoized-per-state.ts';
 
 /** A succession that this device could follow. */
 export interface OpenProposal extends Proposal {
-  /** The id of its statement. */
+  /** The id of the `succession` statement. */
   readonly statement: string;
 }
 
@@ -22,7 +22,7 @@ export const openProposalsOf: (members: MembershipLog) => readonly OpenProposal[
   });
 });
 
-/** One for each proposed owner: the last, which is the one that `follow` accepts. */
+/** One proposal for each proposed owner: the last, which is the one that `follow` accepts. */
 export const proposalsOf: (members: MembershipLog) => readonly Proposal[] = memoizedPerState((members) => {
   const pairs = openProposalsOf(members).map(({ statement: _id, ...proposal }) => [proposal.person, proposal] as const);
   return [...new Map(pairs).values()];

@@ -1,4 +1,4 @@
-/** The calls by which an app changes roles: checks the arguments, hears the members who are online, and signs. */
+/** Serves the calls by which an app changes roles: checks the arguments, catches up with online members, and signs. */
 import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
@@ -57,12 +57,18 @@ export class RoleCalls {
     await this.#command((roles) => roles.follow(id));
   }
 
-  /** A change keeps only those invites and removals of somebody who loses a right that this device has seen. */
+  /**
+   * Catches up first: when somebody loses a right, only those of their invites and removals stay that this device has
+   * seen.
+   */
   async #catchUp(devices: readonly PeerId[] = []): Promise<void> {
     await (await this.#group.departures()).unheard(devices, true);
   }
 
-  /** A restriction voids the messages that this device has not seen. @param isUrgent goes ahead after a warning */
+  /**
+   * Catches up on a person's messages, since a restriction voids those that this device has not seen.
+   * @param isUrgent goes ahead after a warning if members are offline
+   */
   async #catchUpOn(id: PeerId, isUrgent: boolean): Promise<void> {
     const group = this.#group;
     const person = group.people.find((one) => one.id === id);

@@ -13,7 +13,7 @@ import type { CoreRoles } from './core-roles.ts';
 import { openProposalsOf } from './proposals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
-/** The refusals that only these changes meet. */
+/** The errors for refusals that only a change of roles can meet. */
 export const CHANGE_REFUSALS: Refusals = {
   'owner-only': [
     'HEARSAY_REFUSED',
@@ -84,7 +84,7 @@ export class RoleChanges {
     const { members, membership } = this.#core.port;
     if (!this.#expectRole()) return;
     const proposal = openProposalsOf(members).findLast(({ person }) => person === id);
-    // Another device of our user may have accepted it a moment ago.
+    // Another device of the user may have accepted the proposal a moment ago.
     if (proposal === undefined)
       return void this.#core.expect(this.#person(id)?.role === 'owner' ? undefined : 'no-proposal');
     this.#roles.follow(proposal.statement);
@@ -93,7 +93,7 @@ export class RoleChanges {
     this.#expectEffect(this.#person(id)?.role === 'owner');
   }
 
-  /** Refuses the current event unless our user can leave the group to that person. */
+  /** Refuses the current event unless the local user can leave the group to that person. */
   expectSuccessor(id: PeerId): void {
     if (this.expectToSet(id, 'owner'))
       this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
@@ -103,7 +103,10 @@ export class RoleChanges {
     return peopleIn(this.#core.port.members).find((person) => person.id === id && person.isIn);
   }
 
-  /** @param role by default, any */
+  /**
+   * Refuses the current event unless this device is a member with that role.
+   * @param role by default, any
+   */
   #expectRole(role?: 'owner'): boolean {
     const { our, membership } = this.#core.port;
     if (!membership.isIn) return this.#core.expect('not-a-member');

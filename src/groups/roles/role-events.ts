@@ -1,4 +1,4 @@
-/** Derives the events about roles from the differences between two states of a membership log. Pure. */
+/** Derives the events about roles from the differences between two states of a membership log. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupEvent } from '../group.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';

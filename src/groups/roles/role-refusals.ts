@@ -1,4 +1,4 @@
-/** The refusals that only groups with roles have, and those that have other causes there. */
+/** The errors for refusals that only groups with roles have, or that need another explanation in such groups. */
 import type { Refusals } from '../api/refusal-errors.ts';
 
 export const REFUSALS: Refusals = {

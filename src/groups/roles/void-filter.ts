@@ -1,6 +1,7 @@
 /**
- * Keeps what readers write out of a group's news, and so out of its history, unread messages, files and apps. When a
- * restriction arrives late, or stops counting, it revokes or delivers the stored entries that this concerns.
+ * Filters void entries, which readers wrote, out of a group's updates, and so out of its history, unread messages,
+ * files and apps. When a restriction arrives late, or stops counting, it revokes or delivers the stored entries
+ * concerned.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
@@ -13,7 +14,7 @@ import type { VoidRanges } from './void-ranges.ts';
 export class VoidFilter {
   readonly #members: MembershipLog;
   readonly #log: MessageLog;
-  /** As of the last event, and so as the app knows them. */
+  /** The void ranges as of the last event, which are those that the app's view reflects. */
   #voids: VoidRanges;
 
   constructor(members: MembershipLog, log: MessageLog) {
@@ -25,7 +26,7 @@ export class VoidFilter {
     return voids.ranges.size === 0 ? entries : entries.filter((entry) => !voids.hides(entry));
   }
 
-  /** Rewrites the news of one event. Call it once, when they are complete. */
+  /** Rewrites the updates of one event in place. Call it once, when they are complete. */
   filter(news: GroupUpdate[]): void {
     const [before, now] = [this.#voids, voidRangesOf(this.#members)];
     this.#voids = now;

@@ -1,6 +1,6 @@
 /**
  * Bounds the storage of void entries, so that a reader with a changed client displaces nobody's history and uses up no
- * app's quota. Some are stored, since a restriction can stop counting. Pure.
+ * app's quota. Some are stored, since a restriction can stop counting. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
@@ -11,11 +11,13 @@ import { groupBy } from '../membership/v3/grant-tree.ts';
 import { voidRangesOf } from './void-ranges.ts';
 import type { VoidRanges } from './void-ranges.ts';
 
-/** Void messages of all readers together (our choice: more than anybody writes before hearing of a demotion). */
+/**
+ * The most stored void messages of all readers (our choice: more than anybody writes before learning of a demotion).
+ */
 export const MAX_VOID_MESSAGES = 1_024;
-/** The bytes of void messages, and those of void app entries (our choice). */
+/** The most bytes of void messages, and separately of void app entries (our choice). */
 export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
-/** They also take at most this share of the room for other entries, so a device that is full can still shrink. */
+/** Void entries also take at most this share of the room for other entries, so a full device can still shrink. */
 const VOID_SHARE = 1 / 8;
 
 interface Size {
@@ -25,7 +27,7 @@ interface Size {
 
 interface Tally {
   readonly voids: VoidRanges;
-  /** Each author's are by number. */
+  /** The void messages, sorted by number within each author. */
   readonly chat: readonly Entry[];
   readonly size: Size;
   readonly appBytes: number;
@@ -40,7 +42,7 @@ export class VoidQuota {
     [this.#members, this.#log] = [members, log];
   }
 
-  /** Call it after the log has gained or lost these entries. */
+  /** Invalidates the tally. Call it after the log has gained or lost these entries. */
   changed(entries: readonly Entry[]): void {
     if (entries.some(({ author, number }) => this.#tally?.voids.covers(author, number))) this.#tally = undefined;
   }
@@ -52,9 +54,9 @@ export class VoidQuota {
   }
 
   /**
-   * Drops the oldest void messages of the person who has most, until the rest fit. A log has one floor for each
-   * author, so that device's earlier messages go with them.
-   * @returns the dropped ones
+   * Drops the oldest void messages of the person who has most, until the rest fit. A log has one floor for each author,
+   * so that device's earlier messages go with them.
+   * @returns the dropped entries
    */
   prune(keep: Size): readonly Entry[] {
     const dropped: Entry[] = [];
@@ -82,7 +84,10 @@ export class VoidQuota {
     return this.#current.appBytes + bytesOf([entry]) <= limitBeside(quota);
   }
 
-  /** Whether no app misses this hole. @param hole 0 stands for those of the author that the log does not list */
+  /**
+   * Whether a hole in an author's log is void, so that no app misses it.
+   * @param hole a message number. 0 stands for the author's holes that the log does not list
+   */
   excuses(author: PeerId, hole: number): boolean {
     const voids = voidRangesOf(this.#members);
     return hole === 0 ? voids.ranges.has(author) : voids.covers(author, hole);
@@ -106,7 +111,9 @@ export class VoidQuota {
     return (this.#tally = { voids, chat, size, appBytes: bytesOf(covered.filter(isOfApp)) });
   }
 
-  /** A reader may take back each message of theirs that is not void, once. @returns a name for that message */
+  /**
+   * The message that a reader's take-back names, if it is one of theirs that is not void. Each may be taken back once.
+   */
   #takenBackBy(entry: Entry, voids: VoidRanges): string | undefined {
     if (entry.changes?.isTakenBack !== true || bytesOf([entry]) > MAX_TAKE_BACK_BYTES) return undefined;
     const [device, digits] = entry.changes.id.split('/') as [PeerId, string?];

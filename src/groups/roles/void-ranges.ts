@@ -1,11 +1,14 @@
-/** The numbers of the entries that devices wrote as readers. Such entries are stored, and count nowhere. Pure. */
+/**
+ * The ranges of message numbers that devices wrote as readers. Such void entries are stored, and count nowhere.
+ * Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
 import type { Entry } from '../messages/log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import { memoizedPerState } from './memoized-per-state.ts';
 
-/** A snapshot, which later changes of the members leave as it is. */
+/** An immutable snapshot of each device's void ranges. */
 export class VoidRanges {
   readonly ranges: ReturnType<Roles['voidRanges']>;
 
@@ -17,17 +20,17 @@ export class VoidRanges {
     return this.ranges.get(device)?.some(([after, upTo]) => number > after && number <= upTo) === true;
   }
 
-  /** Whether all that the device goes on to write is void. */
+  /** Whether all future messages of the device are void, because it is a reader now. */
   silences(device: PeerId): boolean {
     return this.ranges.get(device)?.at(-1)?.[1] === Infinity;
   }
 
-  /** A reader can still take back a message, so such an entry is never hidden. */
+  /** Whether the app must not see the entry. A reader can still take back a message, so a take-back is never hidden. */
   hides(entry: Entry): boolean {
     return this.covers(entry.author, entry.number) && (entry.changes?.isTakenBack !== true || isOfApp(entry));
   }
 
-  /** A text that changes whenever other entries of the device up to this number are void. Empty if none are. */
+  /** A fingerprint of the device's void ranges up to this number. Empty if there are none. */
   versionUpTo(device: PeerId, number: number): string {
     const ranges = this.ranges.get(device) ?? [];
     return ranges.flatMap(([after, upTo]) => (after < number ? [after, Math.min(upTo, number)] : [])).join();

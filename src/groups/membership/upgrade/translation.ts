@@ -1,8 +1,9 @@
 /**
  * Translates the statements of group protocol v1 and v2 into those of v3, whose evaluation then decides about them. In
- * the creator's reign, and without a charter, that gives the members that v2 found. Pure.
+ * the creator's reign, and without a charter, that gives the members that v2 found. docs/protocol/appendix-upgrades.md
+ * specifies the translation.
  *
- * A translated statement keeps its id of 16 bytes. On the wire of v3, 16 zero bytes follow it.
+ * A translated statement keeps its id of 16 bytes. On the wire of v3, 16 zero bytes follow it. Sans-I/O.
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { translateV1, removalsIn } from '../v1/translation-to-v2.ts';
@@ -12,11 +13,15 @@ import { CREATION } from '../statements.ts';
 import type { Add, Removal, SignedStatement } from '../statements.ts';
 import { groupBy } from '../v3/grant-tree.ts';
 
-/** @param roll the statements of v1 @param statements those of v2. The result does not depend on their order */
+/**
+ * Translates a whole log. The result does not depend on the order of the statements.
+ * @param roster has the statements of v1
+ * @param statements the statements of v2
+ */
 export function translated(roster: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
   const all = [
     ...translateV1(roster).statements.filter((one) => !isRemoval(one)),
-    // Each by itself, since a removal of v3 may keep one and cut another.
+    // Each v1 removal is translated separately, since a removal of v3 may keep one and cut another.
     ...roster.statements.flatMap((one) => removalsIn(roster.evaluatedGrants, [one])),
     ...statements,
   ];
@@ -48,13 +53,13 @@ function impliedAgreement(
   return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
 }
 
-/** The rules of v2 do not read the `link` of a key. Those of v3 do. */
+/** Translates an `add`. The decoder of v2 drops the `link` of a link key, which v3 needs, so this reads it again. */
 function grantOf(add: SignedStatement<Add>): SignedStatement {
   const { link } = add.statement.isKey === true ? (bodyOf(add.signed) as { readonly link?: unknown }) : {};
   return { ...add, statement: { ...add.statement, reign: CREATION, ...(isBytes(link) && { link }) } };
 }
 
-/** A removal of v3 ends one grant, and its author needs the authority for that one. */
+/** Splits a removal into one for each grant: a v3 removal ends one grant, and needs the authority for that one. */
 function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): readonly SignedStatement<Removal>[] {
   const { place, count, device, upTo } = removal.statement;
   const [ends, ids] = [endsOf(removal), idsOf(removal)];
@@ -66,13 +71,13 @@ function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): re
   }));
 }
 
-/** The ids of the translations of a statement. Each further grant that a removal ends lends its id to one. */
+/** The ids of a statement's translations. Each further part of a removal appends the id of the grant that it ends. */
 function idsOf(one: SignedStatement): readonly string[] {
   const others = isRemoval(one) ? endsOf(one).slice(1) : [];
   return [one.id, ...others.map((grant) => one.id + (grant === CREATION ? 'f'.repeat(one.id.length) : grant))];
 }
 
-/** A removal of v1 may name any text. */
+/** The well-formed grant ids that a removal ends. A removal of v1 may name any text. */
 function endsOf({ statement }: SignedStatement<Removal>): readonly string[] {
   return [...new Set(statement.ends)].filter((grant) => grant === CREATION || /^[0-9a-f]{32}$/.test(grant));
 }

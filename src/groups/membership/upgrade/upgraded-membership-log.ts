@@ -16,7 +16,7 @@ import { translated } from './translation.ts';
 
 export class UpgradedMembershipLog extends V3MembershipLog {
   #v1: V1Roster = new V1Roster(this.roster.creator);
-  /** The statements of v2 of which a translation is stored, by id. */
+  /** The v2 statements of which a translation is stored, by id. */
   #v2: ReadonlyMap<string, SignedStatement> = new Map();
   /** The ids of all translations. */
   #translated: ReadonlySet<string> = new Set();
@@ -37,7 +37,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return super.isSpare(device) && !this.hasProfile(device);
   }
 
-  /** A translated profile names no reign. The spare keys of backups never sign one. */
+  /** Whether the device has signed no v3 profile: a translated one names no reign. Spare keys never sign one. */
   isBehind(device: PeerId): boolean {
     return this.roster.profileBy(device)?.reign === undefined && !this.isSpare(device);
   }
@@ -60,7 +60,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     }
     const isNews = this.#evaluate(v2, v3);
     const isV1News = this.#mergeV1(v1);
-    // The grants under which these were signed may have come only now.
+    // The v1 statements may have brought the grants under which the others were signed.
     if (isV1News) this.#evaluate(v2, v3);
     if (isNews || isV1News) this.unused.clear();
     return isNews || isV1News;
@@ -70,7 +70,10 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return this.roster.statements.filter(({ id }) => !this.#translated.has(id));
   }
 
-  /** @returns whether anything changed */
+  /**
+   * Evaluates the translations together with the v3 statements.
+   * @returns whether anything changed
+   */
   #evaluate(v2: readonly SignedStatement[], v3: readonly SignedStatement[]): boolean {
     const given = new Map([...this.#v2, ...v2.map((one) => [one.id, one] as const)]);
     const translations = translated(this.#v1, given.values());
@@ -82,8 +85,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * The rules of v1 place its statements, and drop those that one of its removals cuts. So a statement that v3 would
-   * refuse must not reach them.
+   * Merges v1 statements. The rules of v1 evaluate them, and drop those that a v1 removal cuts. So a statement that v3
+   * would refuse must not reach these rules.
    * @returns whether anything changed
    */
   #mergeV1(given: readonly SignedV1Statement[]): boolean {
@@ -98,13 +101,13 @@ export class UpgradedMembershipLog extends V3MembershipLog {
       return roster;
     };
     const all = rosterOf([...lasting, ...news]);
-    // In v1, newer grants can also displace older ones.
+    // In v1 newer grants can displace older ones, so the new statements are refused if a pinned one would go.
     const roster = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rosterOf(lasting);
     this.#v1 = roster;
     return roster.statements.length !== before.length || before.some(({ id }) => !roster.has(id));
   }
 
-  /** Whether a grant or a removal of v1 is cut by a later version, or goes against the roles. */
+  /** Whether a v1 `add` or removal is cut by a removal of v2 or v3, or conflicts with the roles of v3. */
   #isOverruled({ id, by, statement }: SignedV1Statement): boolean {
     if (statement.type !== 'add' && statement.type !== 'remove') return false;
     const { grants, tree, authority, pinned } = this.roster.result;
@@ -125,14 +128,17 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return isProtected || cut.some((one) => pinned.has(one.id) && this.#v1.has(one.id));
   }
 
-  /** A profile of v1 says whose device it is, so a second one could take a device out of a removal or a restriction. */
+  /**
+   * Whether this is a further v1 profile of a reader or non-member. A v1 profile names the device's person, so a second
+   * one could take the device out of a removal or a restriction.
+   */
   #isRewrite({ by, statement }: SignedV1Statement): boolean {
     const isBound = !this.isIn(by) || this.roles.roleOf(by) === 'reader';
     return statement.type === 'profile' && isBound && this.#v1.lastOf(by, 'profile') !== undefined;
   }
 }
 
-/** In v2 a `place` is text, and v1 has none. */
+/** Tells the version by the field `place`: it is bytes in v3, text in v2, and absent in v1. */
 function isOfV3(signed: Uint8Array): boolean {
   return isBytes((bodyOf(signed) as { readonly place?: unknown } | null | undefined)?.place);
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the membership statements of group protocol v1. A bad one is `undefined`; nothing here throws. Release 8aa7245
- * refuses a statement with an unknown field, and {@link SignedV1Statement.isExtended} marks those.
+ * Decodes the membership statements of group protocol v1. A malformed one is `undefined`; nothing here throws. Release
+ * 8aa7245 refuses a statement with an unknown field, and {@link SignedV1Statement.isExtended} marks those.
  */
 import * as z from 'zod/mini';
 import { isPeerId } from '../../../base/ids.ts';
@@ -25,7 +25,7 @@ const remove = z.object({
   secret: z.union([hash, z.literal('')]),
 });
 const profile = z.object({ type: z.literal('profile'), person: peer, name, at });
-/** What the first version reads. */
+/** The statements that release 8aa7245 accepts. */
 const strictStatement = z.discriminatedUnion('type', [
   z.strictObject(add.shape),
   z.strictObject(remove.shape),
@@ -37,18 +37,21 @@ const statement = z.discriminatedUnion('type', [
   profile,
   z.object({ type: z.literal('name'), name, at }),
 ]) satisfies z.ZodMiniType<V1Statement, unknown>;
-/** A statement of a type that we do not know. */
+/** Decodes a statement of a type that this release does not know. */
 const unknown = z.pipe(
   z.object({ type: z.string(), at: orElse(natural, 0) }),
   z.transform(({ at: time }): V1Statement => ({ type: 'unknown', at: time })),
 );
 
-/** Statements in bytes, with fields that we do not know: those about places, and all others. */
+/** Size limits in bytes, with unknown fields: for the {@link GRANT_TYPES}, and for all other types. */
 const MAX_STATEMENT_BYTES: number = 64 * 1_024;
 const MAX_OTHER_BYTES = 4_096;
 const GRANT_TYPES: ReadonlySet<unknown> = new Set(['add', 'remove', 'profile']);
 
-/** Check the signature as well. */
+/**
+ * Decodes a statement without verifying its signature.
+ * @returns `undefined` if it is malformed
+ */
 export function decodeV1Statement(signed: Uint8Array): SignedV1Statement | undefined {
   const body = bodyOf(signed);
   const { type } = (body ?? {}) as { readonly type?: unknown };

@@ -1,6 +1,6 @@
 /**
- * The members of a group that began with the first rules, and has moved: what they said before, as statements of today.
- * The old rules decide who was in, and the new ones what follows from that. Pure.
+ * Translates the statements of group protocol v1 into v2, for an upgraded group (docs/protocol/appendix-upgrades.md).
+ * The rules of v1 decide who was a member, and those of v2 what follows from that. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { V1Grant, V1Removal, V1Roster, SignedV1Statement } from './v1-roster.ts';
@@ -8,7 +8,7 @@ import type { SignedStatement } from '../statements.ts';
 
 export interface TranslatedV1 {
   readonly statements: readonly SignedStatement[];
-  /** The hashes of the secrets that the group used. */
+  /** The hashes of the epoch secrets that the group used under v1. */
   readonly secrets: readonly string[];
 }
 
@@ -23,7 +23,9 @@ export function translateV1(roster: V1Roster): TranslatedV1 {
   return { statements: [...entries, ...removalsIn(grants, statements)], secrets: roster.secrets };
 }
 
-/** How somebody came in. The way from the creator stands for the count, which old statements lack. */
+/**
+ * Translates a grant into an `add` and, for a claimed device, an `agree`. Its depth serves as `count`, which v1 lacks.
+ */
 function* entryOf(
   { add: id, device, person, above }: V1Grant,
   up: V1Grant,
@@ -36,7 +38,7 @@ function* entryOf(
   yield { ...add, statement: { type: 'add', place: up.add, count, device, isOwn, name } };
   const agreement = roster.lastOf(device, 'profile');
   if (!isOwn || agreement === undefined) return;
-  // A device that was let in twice has agreed once.
+  // A device with two grants has only one profile, so the id of the `agree` is derived from the grant's.
   const { signed } = agreement;
   yield {
     id: `${id.slice(16)}${id.slice(0, 16)}`,
@@ -46,7 +48,7 @@ function* entryOf(
   };
 }
 
-/** One for each device that somebody removed, perhaps several times. */
+/** Translates v1 removals. All removals of one device by one author become a single one. */
 export function removalsIn(
   grants: readonly V1Grant[],
   statements: readonly SignedV1Statement[],

@@ -1,4 +1,4 @@
-/** The members of a group with the rules of the first version. */
+/** The membership log of group protocol v1, as this device sees it and adds to it (docs/protocol/appendix-v1.md). */
 import type { PeerId } from '../../../base/ids.ts';
 import { v1NameOf } from '../../../marks/v1-names.ts';
 import type { Grant } from '../grants.ts';
@@ -59,7 +59,7 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return this.lastOf(device, 'profile') !== undefined;
   }
 
-  /** Here, a device has to say who it is. */
+  /** Always false: in v1 a device joins a person only by signing a profile, so a spare key cannot be recognised. */
   isSpare(): boolean {
     return false;
   }
@@ -76,7 +76,7 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return this.canRemove(this.#our, device);
   }
 
-  /** Members of the first version tell everybody who is in. */
+  /** Only removed devices are outside: v1 gives the whole membership log to any other neighbour. */
   isOutside(peer: PeerId): boolean {
     return this.isRemoved(peer);
   }
@@ -119,7 +119,7 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
   }
 
   *rotateKey(): Iterable<V1Statement> {
-    // Only a removal can do that.
+    // In group protocol v1 only a removal rotates the key.
   }
 
   *introduce(profile: OwnProfile, nowMs: number): Iterable<V1Statement> {
@@ -131,9 +131,10 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
 }
 
 /**
- * What we have to say about ourselves, so that everybody knows who we are.
- * @param type First comes the profile, with a name in plain characters. Then the name, if there is more to it.
- * @returns `undefined` if everybody knows, or if we have said it. Another device may have said something else since.
+ * The statement by which this device publishes its person and name, if one is due.
+ * @param type `profile` comes first, with the name in plain characters. `name` follows if the full name differs
+ * @returns `undefined` if the log agrees already, or if this device has signed it before. Another device may have
+ *   signed another name since
  */
 function introduction(
   type: 'profile' | 'name',
@@ -146,7 +147,7 @@ function introduction(
   if (before?.isIn !== true) return undefined;
   const plain = v1NameOf(name, person.slice(0, 8));
   const last = roster.lastOf(our, type)?.statement;
-  // After what our devices have last, also if a clock was ahead then.
+  // The time must follow that of all statements by the person's devices, even if a clock was ahead then.
   const at = Math.max(nowMs, roster.newestAt(before.person, type) + 1);
   if (type === 'name') return roster.nameOf(person) === name || last?.name === name ? undefined : { type, name, at };
   const isKnown = before.person === person && roster.plainNameOf(person) === plain;

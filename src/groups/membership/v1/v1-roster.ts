@@ -1,11 +1,12 @@
 /**
- * The members of a group: signed statements, in any order, and the rules to read them. Pure.
+ * Evaluates the membership statements of group protocol v1, in any order of arrival (docs/protocol/appendix-v1.md).
+ * Sans-I/O.
  *
- *   - The creator is a member. Every member can let others in.
- *   - You can remove those whom you let in, and those whom they let in. So no two people can remove each other.
- *   - A removal names the last message that still counts, and the statements. So nobody can write or let others in with
- *     an earlier date.
- *   - Who left or was removed can be let in again.
+ *   - The creator is a member. Every member can admit others.
+ *   - A member can remove those whom they admitted, directly or through others. So no two people can remove each other.
+ *   - A removal names the last message and the statements that still count. So a removed device cannot backdate a
+ *     message or an admission.
+ *   - A device that left or was removed can be admitted again.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
@@ -13,7 +14,7 @@ import { v1NameOf } from '../../../marks/v1-names.ts';
 import type { Member } from '../membership-log.ts';
 
 export type V1Statement =
-  /** Lets a device in. `isOwn`: it belongs to the person who says so, if it agrees. Otherwise it is a new person. */
+  /** Admits a device. With `isOwn`, it joins the author's person if it agrees. Otherwise it is a new person. */
   | {
       readonly type: 'add';
       readonly device: PeerId;
@@ -22,24 +23,24 @@ export type V1Statement =
       readonly at: number;
     }
   | V1Removal
-  /** A device says to which person it belongs, and what that person is called in plain characters. */
+  /** A device names its person, and gives that person's name in plain characters. */
   | { readonly type: 'profile'; readonly person: PeerId; readonly name: string; readonly at: number }
-  /** The same name in full. It counts as long as its plain form is the name that everybody knows. */
+  /** The person's name with all characters. It counts while its plain form equals the name in the profile. */
   | { readonly type: 'name'; readonly name: string; readonly at: number }
-  /** Of a later version. We only store it and pass it on. */
+  /** A type that this release does not know. The statement is stored and forwarded, and has no effect. */
   | { readonly type: 'unknown'; readonly at: number };
 
-/** Ends the places that `adds` made for the device. Members remove themselves to leave. */
+/** Ends the grants of a device that `adds` lists. A member leaves by removing itself. */
 export interface V1Removal {
   readonly type: 'remove';
   readonly device: PeerId;
-  /** Ids of statements. */
+  /** The ids of the `add` statements whose grants end. */
   readonly adds: readonly string[];
-  /** The device's statements that still count. */
+  /** The ids of the removed device's statements that still count. */
   readonly keeps: readonly string[];
-  /** The device's last message that still counts. */
+  /** The number of the removed device's last message that still counts. */
   readonly upTo: number;
-  /** The hash of a new secret that only the remaining members get, or "". */
+  /** The hash of a new epoch secret that only the remaining members get. Empty if the device removes itself. */
   readonly secret: string;
 }
 
@@ -49,31 +50,31 @@ export interface SignedV1Statement<S extends V1Statement = V1Statement> {
   readonly by: PeerId;
   readonly statement: S;
   readonly signed: Uint8Array;
-  /** The first version cannot read it. */
+  /** True if release 8aa7245 cannot read the statement, since it has a type or a field that this release lacks. */
   readonly isExtended?: boolean;
 }
 
-/** Devices in a group, and devices that one person may let in (our choice). */
+/** The most devices in a group, and the most that one person may admit (our choice). */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
-/** The same with devices that left (our choice). */
+/** The most grants in a group, and by one device, when those that have ended count, too (our choice). */
 const MAX_GRANTS: number = 4 * MAX_DEVICES;
 const MAX_GRANTS_EACH: number = 4 * MAX_ADMITTED;
-/** Statements that we do not know, of each device (our choice). The newest stay. */
+/** The most statements of unknown types that each device can have (our choice). The newest stay. */
 const MAX_UNKNOWN_EACH = 16;
-/** Statements that we remember to have dropped: as many as may count. */
+/** The most ids of dropped statements that a roster remembers: as many as may count. */
 const MAX_DROPPED = 4_096;
-/** In place of the statement that lets the creator in. */
+/** The id of the creator's grant, which no `add` makes. */
 const CREATION = 'creation';
 
-/** A place in the group, made by one `add`. A device that was let in twice has two. */
+/** The admission of a device by one `add`. A device that was admitted twice has two grants. */
 export interface V1Grant {
   readonly add: string;
   readonly device: PeerId;
   readonly person: PeerId;
-  /** The places of those who let it in, up to the creator. */
+  /** The grant of the inviter, that of the inviter's inviter, and so on up to the creator. */
   readonly above: readonly V1Grant[];
-  /** Only for a removed one: its statements that still count. */
+  /** Set once the grant has ended: the ids of the device's statements that still count. */
   keeps?: ReadonlySet<string>;
   upTo: number;
 }
@@ -88,7 +89,7 @@ export class V1Roster {
   #statements: ReadonlyMap<string, SignedV1Statement> = new Map();
   #grants: readonly V1Grant[] = [];
   #members: ReadonlyMap<PeerId, Member> = new Map();
-  /** Ids of statements that count for nothing. Nobody has to give them again until the members change. */
+  /** Ids of received statements that do not count. Anti-entropy does not request them again until the log changes. */
   readonly #dropped = new Set<string>();
 
   constructor(creator: PeerId) {
@@ -96,7 +97,10 @@ export class V1Roster {
     this.#read([]);
   }
 
-  /** Adds statements. Those that count for nothing are dropped. @returns whether anything changed */
+  /**
+   * Adds statements, and drops those that do not count.
+   * @returns whether anything changed
+   */
   learn(statements: readonly SignedV1Statement[]): boolean {
     const before = [...this.#statements.keys()];
     this.#read([...this.#statements.values(), ...statements]);
@@ -114,18 +118,18 @@ export class V1Roster {
     return this.#statements.has(id);
   }
 
-  /** Whether we have that statement, or had it and could not use it. */
+  /** Whether the statement is stored, or was received and dropped. */
   knows(id: string): boolean {
     return this.has(id) || this.#dropped.has(id);
   }
 
-  /** Notes that somebody gave these. Call it after {@link learn}. */
+  /** Records that a peer sent these statements, for {@link knows}. Call it after {@link learn}. */
   noteReceived(ids: readonly string[]): void {
     for (const id of ids) if (!this.has(id)) this.#dropped.add(id);
     keepNewest(this.#dropped, MAX_DROPPED);
   }
 
-  /** From the creator downwards. */
+  /** All grants that count, from the creator downwards. */
   get evaluatedGrants(): readonly V1Grant[] {
     return this.#grants;
   }
@@ -145,7 +149,7 @@ export class V1Roster {
     return !this.isIn(device) && this.#all<V1Removal>('remove').some(isEnd);
   }
 
-  /** What the person is called. */
+  /** The person's name: the full form if it matches the plain one, and otherwise the plain form. */
   nameOf(person: PeerId): string {
     const plain = this.plainNameOf(person);
     const full = newestName(this.#signedBy<Name>(person, 'name'));
@@ -153,8 +157,8 @@ export class V1Roster {
   }
 
   /**
-   * The same in characters that the first version takes: the last thing that one of the devices said, or the one who
-   * let the first one in.
+   * The person's name in the characters that release 8aa7245 accepts: from their newest profile, or else from the `add`
+   * of their first device.
    */
   plainNameOf(person: PeerId): string {
     const profiles = this.#signedBy<Profile>(person, 'profile');
@@ -171,7 +175,7 @@ export class V1Roster {
     return Math.max(0, ...this.#signedBy<Profile | Name>(person, type).map(({ statement }) => statement.at));
   }
 
-  /** The last statement of that type that the device made. */
+  /** The device's newest statement of that type. */
   lastOf(device: PeerId, type: 'profile' | 'name'): SignedV1Statement<Profile | Name> | undefined {
     return this.#all<Profile | Name>(type)
       .filter(({ by }) => by === device)
@@ -179,7 +183,7 @@ export class V1Roster {
       .at(-1);
   }
 
-  /** The device's newest statements that members with the first version do not pass on. */
+  /** The device's newest statements that release 8aa7245 does not forward. */
   extendedBy(device: PeerId, max: number): readonly SignedV1Statement[] {
     return this.statements
       .filter(
@@ -190,18 +194,18 @@ export class V1Roster {
       .slice(-max);
   }
 
-  /** The hashes of the secrets that members need besides the first one. In order, and the same for all. */
+  /** The hashes of the epoch secrets of all removals, sorted so that all members derive the same key. */
   get secrets(): readonly string[] {
     const hashes = this.#all<V1Removal>('remove').map(({ statement }) => statement.secret);
     return [...new Set(hashes)].filter((hash) => hash !== '').sort();
   }
 
-  /** Whether that device may let one more in. */
+  /** Whether the device may admit one more. */
   canAdd(device: PeerId): boolean {
     return this.isIn(device) && hasRoom(this.#grants, this.#members.get(device)?.person);
   }
 
-  /** Whether `by` may remove that device, which is in. */
+  /** Whether `by` may remove `device`, which must be a member. */
   canRemove(by: PeerId, device: PeerId): boolean {
     const before = (grant: V1Grant): readonly V1Grant[] => this.#grants.slice(0, this.#grants.indexOf(grant));
     return this.#openGrants(device).every(
@@ -209,7 +213,11 @@ export class V1Roster {
     );
   }
 
-  /** The statement that removes a device. @param upTo its last message @param secret the hash of a new secret, or "" */
+  /**
+   * Drafts the removal of a device.
+   * @param upTo the number of its last message
+   * @param secret the hash of a new epoch secret, or ""
+   */
   removal(device: PeerId, upTo: number, secret: string): V1Removal {
     const keeps = this.statements.filter(({ by }) => by === device).map(({ id }) => id);
     return { type: 'remove', device, adds: this.#openGrants(device).map(({ add }) => add), keeps, upTo, secret };
@@ -248,8 +256,8 @@ export class V1Roster {
 }
 
 /**
- * Finds all places, from the creator downwards, since only those above can remove somebody.
- * @param sorted by id, so that everybody finds the same
+ * Finds all grants from the creator downwards, since only the holders of grants above a grant can end it.
+ * @param sorted by id, so that all members get the same result
  */
 function grantsIn(
   creator: PeerId,
@@ -285,7 +293,7 @@ function grantsIn(
         above: [grant, ...above],
         upTo: Infinity,
       };
-      // A person's devices come first, since all of them can remove those whom one of them let in.
+      // A person's devices come first, since each of them can remove those whom one of them admitted.
       if (isOwnDevice) line.unshift(below);
       else line.push(below);
     }
@@ -293,7 +301,10 @@ function grantsIn(
   return { grants, counted };
 }
 
-/** Whether one more may come in. @param by the person who lets it in */
+/**
+ * Whether the limits allow one more grant.
+ * @param by the person who would sign it
+ */
 function hasRoom(grants: readonly V1Grant[], by: PeerId | undefined): boolean {
   const open = grants.filter(({ keeps }) => keeps === undefined);
   return (
@@ -318,8 +329,8 @@ function byAuthor<S extends V1Statement>(
 }
 
 /**
- * The removals that end a place: one of each author who may remove it.
- * @param places those that were found before it
+ * The removals that end a grant: one of each author who has the authority.
+ * @param grants the grants that were evaluated before this one
  */
 function endsOf(
   grant: V1Grant,
@@ -339,8 +350,8 @@ function endsOf(
 }
 
 /**
- * Whether a statement speaks for the place `up`, above `place`: it is by that device, or by another one of the same
- * person.
+ * Whether a statement has the authority of `up`, a grant above `grant`: its author is the device of `up`, or another
+ * device of that person.
  */
 function isFor(
   up: V1Grant,
@@ -366,7 +377,7 @@ function membersIn(grants: readonly V1Grant[]): ReadonlyMap<PeerId, Member> {
   return members;
 }
 
-/** The newest of each device. */
+/** The newest statement of each device. */
 function newestOf<S extends Profile | Name>(
   statements: readonly SignedV1Statement<S>[],
 ): ReadonlyMap<PeerId, SignedV1Statement<S>> {

@@ -1,15 +1,15 @@
 /**
- * The rules by which statements make members. Everybody who has the same statements finds the same members. Pure.
+ * Evaluates the membership statements of group protocol v2 (docs/protocol/appendix-v2.md). Devices with the same
+ * statements find the same members, and no clock takes part. Sans-I/O.
  *
- *   - The creator is in. Every member can let others in, and own devices.
- *   - You can remove those whom you let in, and those whom they let in. Your devices can remove each other.
+ *   - The creator is a member. Every member can admit other people, and devices of their own.
+ *   - A member can remove those whom they admitted, directly or through others. A person's devices can remove each
+ *     other.
  *   - A removal names what still counts of the removed device. Its author can correct that later.
- *   - If two devices of a person remove each other, the one that was there first stays.
- *   - Being let in again brings no old rights back.
- *   - A key that is no device says goodbye once it has let somebody in. If it does so twice, two people have it, and
- *     nobody stays by its word.
- *
- * No clock takes part. `roll.ts` has the rules of groups that existed before.
+ *   - If two devices of a person remove each other, the one that was admitted first stays.
+ *   - A new admission restores no earlier rights.
+ *   - A link key signs a goodbye once it has admitted somebody. If it signs two, two people hold it, and neither
+ *     admission counts.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { resolveConflicts } from '../conflict-resolution.ts';
@@ -20,19 +20,19 @@ import { StatementIndex } from './statement-index.ts';
 import { byAge, CREATION } from '../statements.ts';
 import type { SignedStatement } from '../statements.ts';
 
-/** Devices in a group, and devices that one person has let in (our choice). Those that left do not count. */
+/** The most open grants in a group, and the most that one person has signed (our choice). */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
-/** The same with those that left. */
+/** The most grants in a group, including those that have ended. */
 const MAX_GRANTS: number = 4 * MAX_DEVICES;
-/** Statements that do not count now. */
+/** The most stored statements that do not count. */
 const MAX_IDLE = 1_024;
 
 const FIRST = { add: CREATION, isKey: false, since: 0, under: undefined, home: undefined };
 
 /**
- * Goes from the creator downwards, one person after the other. So when it reads what a person has said, it knows what
- * those above have said.
+ * Evaluates one person after the other, from the creator downwards. So the statements of everybody with authority over
+ * a person are decided before that person's own.
  */
 export function evaluateV2(creator: PeerId, given: Iterable<SignedStatement>): MembershipState {
   const index = new StatementIndex(creator, given);
@@ -68,14 +68,14 @@ export function evaluateV2(creator: PeerId, given: Iterable<SignedStatement>): M
   return { grants, counted, stored: new Map([...counted, ...[...idle].slice(0, MAX_IDLE)]) };
 }
 
-/** Whether that device may let one more in. */
+/** Whether the limits allow one more grant by the person who holds `by`. */
 export function hasRoom(grants: readonly EvaluatedGrant[], by: EvaluatedGrant | undefined): boolean {
   const open = grants.filter(({ ends }) => ends.length === 0);
   const letIn = open.filter(({ under }) => by !== undefined && under !== undefined && personAt(under) === personAt(by));
   return open.length < MAX_DEVICES && letIn.length < MAX_ADMITTED;
 }
 
-/** The place that this statement makes, if it lets somebody in. */
+/** The grant that a statement makes, if it is an `add`. */
 function grantBy(
   { id, statement }: SignedStatement,
   under: EvaluatedGrant,
@@ -104,8 +104,8 @@ function devicesOf(first: EvaluatedGrant, index: StatementIndex): readonly Evalu
 }
 
 /**
- * What a person's devices have said, with the removals by those above. Who was there first comes first.
- * @param counted what those above have said
+ * The statements of a person's devices, and the removals by people above them, as claims in order of seniority.
+ * @param counted the counting statements of the people above
  */
 function claimsOf(
   devices: readonly EvaluatedGrant[],
@@ -145,7 +145,9 @@ function claimsOf(
   ];
 }
 
-/** The newest removal of a device is the one that counts, so it also comes first where devices remove each other. */
+/**
+ * Puts removals first, the newest leading: only the newest removal of a device counts, so it also has to win a cycle.
+ */
 function removalsFirst(statements: readonly SignedStatement[]): readonly SignedStatement[] {
   const isRemoval = ({ statement }: SignedStatement): boolean => statement.type === 'remove';
   return [...statements.filter(isRemoval).reverse(), ...statements.filter((one) => !isRemoval(one))];

@@ -1,4 +1,7 @@
-/** An index of the statements of group protocol v2, by place, for the census of `rules.ts`. Pure. */
+/**
+ * An index of the statements of group protocol v2 by the grant that they were signed under, for `evaluation.ts`.
+ * Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION, QUOTAS } from '../statements.ts';
 import type { Add, Removal, SignedStatement } from '../statements.ts';
@@ -24,7 +27,7 @@ export class StatementIndex {
     }
   }
 
-  /** Whether that statement lets in a device of the same person. */
+  /** Whether a statement is an `add` that claims a device which has agreed. */
   isOwn({ id, statement }: SignedStatement): boolean {
     return (
       statement.type === 'add' &&
@@ -33,7 +36,7 @@ export class StatementIndex {
     );
   }
 
-  /** The removals that name the place, by the person itself and those above. Who can overrule others comes first. */
+  /** The removals of a grant by its own person and by the people above it, the highest authority first. */
   removalsOf(place: string): readonly SignedStatement<Removal>[] {
     return once(this.#overruling, place, () => this.#removalsOf(place));
   }
@@ -46,7 +49,9 @@ export class StatementIndex {
       .sort((a, b) => rank(b) - rank(a) || this.#since(a) - this.#since(b) || byAge(a, b));
   }
 
-  /** What the device has said from that place, with bounds. Nobody can push out what a removal by others keeps. */
+  /**
+   * The statements signed under a grant, within the quotas. Those that another device's removal keeps take precedence.
+   */
   at(place: string, device: PeerId): readonly SignedStatement[] {
     return once(this.#found, place, () => this.#at(place, device));
   }
@@ -67,7 +72,7 @@ export class StatementIndex {
       .sort(byAge);
   }
 
-  /** When the author's place began, among those of the same person. */
+  /** The seniority of the author's grant within its person: the `count` of its `add`, or 0 for the first grant. */
   #since({ statement: { place } }: SignedStatement): number {
     const add = this.#all.get(place);
     return add !== undefined && this.isOwn(add) ? add.statement.count : 0;
@@ -78,7 +83,7 @@ export class StatementIndex {
     return statement?.type === 'add' ? statement : undefined;
   }
 
-  /** The first place of the person who has that place. */
+  /** The id of the first grant of the person who holds this grant. */
   #personAt(place: string): string {
     let first = place;
     for (let add = this.#all.get(first); add !== undefined && this.isOwn(add); add = this.#all.get(first))
@@ -86,7 +91,7 @@ export class StatementIndex {
     return first;
   }
 
-  /** The person at that place, who let that one in, and so on up to the creator. */
+  /** The person who holds this grant, their inviter, and so on up to the creator. */
   #above(place: string): readonly string[] {
     const people = [this.#personAt(place)];
     for (let add = this.#addOf(people[0]!); add !== undefined; add = this.#addOf(people.at(-1)!))

@@ -1,4 +1,4 @@
-/** Reads what members sign about each other. Fields that we do not know do no harm. A bad statement is `undefined`. */
+/** Decodes the membership statements of group protocol v2. It ignores unknown fields, and never throws. */
 import * as z from 'zod/mini';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -10,11 +10,11 @@ import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
 import { CREATION, MAX_REPLACED, MAX_PER_GRANT } from '../statements.ts';
 import type { SignedStatement, Statement } from '../statements.ts';
 
-/** Everything of a device that a removal can keep, with room to spare. */
+/** The most ids in a removal's `keeps`: all that a device can sign, with room to spare. */
 const MAX_KEPT: number = 4 * MAX_PER_GRANT;
-/** Places of one device that a removal can end. */
+/** The most grants of one device that a removal can end. */
 const MAX_ENDS = 64;
-/** Statements in bytes: those with long lists, and all others. */
+/** Size limits in bytes: for known types, which can have long lists, and for unknown types. */
 const MAX_BYTES: number = 32 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;
 
@@ -25,7 +25,7 @@ const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
 const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === BOX_KEY_BYTES));
 
-// Nodes that do not know `knew` and `out` count a statement whatever these hold, so we must, too.
+// Releases that do not know `knew` and `out` count a statement whatever these hold, so this one must, too.
 const known = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('add'),
@@ -63,7 +63,10 @@ const unknown = z.pipe(
   z.transform((read): Statement => ({ ...read, type: 'unknown', isUpgrade: read.type === 'upgrade' })),
 );
 
-/** Check the signature as well. */
+/**
+ * Decodes a statement without verifying its signature.
+ * @returns `undefined` if it is malformed
+ */
 export function decodeV2Statement(signed: Uint8Array): SignedStatement | undefined {
   const body = bodyOf(signed);
   const isKnown = KNOWN.has((body as { readonly type?: unknown } | undefined)?.type);

@@ -1,4 +1,4 @@
-/** The members of a group with the rules of the second version, as this device sees them. */
+/** The membership log of group protocol v2, as this device sees it and adds to it (docs/protocol/appendix-v2.md). */
 import type { PeerId } from '../../../base/ids.ts';
 import { translateV1 } from '../v1/translation-to-v2.ts';
 import type { MembershipLog, OwnProfile } from '../membership-log.ts';
@@ -12,7 +12,7 @@ import { decodeV2Statement } from './statement-wire.ts';
 import type { SignedStatement, Statement } from '../statements.ts';
 
 export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements MembershipLog {
-  /** What members said with the first rules, if the group has moved. */
+  /** The v1 statements. Empty unless the group was upgraded from v1. */
   #v1: V1Roster;
 
   constructor(our: PeerId, creator: PeerId) {
@@ -37,7 +37,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   isSpare(device: PeerId): boolean {
-    // A device that has yet to update has introduced itself in the old group.
+    // A device that has yet to update has only a v1 profile.
     return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 
@@ -64,7 +64,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     return isChanged;
   }
 
-  /** Somebody who was removed since the group moved could still sign with the rules before. */
+  /** Merges v1 statements, except those that a v2 removal does not keep: a removed device can still sign under v1. */
   #mergeV1(statements: readonly SignedV1Statement[]): boolean {
     const before = this.#v1.statements;
     const lasting = before.filter((one) => !this.roster.isTooLate(one));
@@ -108,7 +108,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   *rotateKey(newSecret: () => string): Iterable<Statement> {
     const our = this.our;
     if (this.isIn(our) && !this.roster.mayRotate(our) && this.mayAdd()) {
-      // Another grant has a quota of its own.
+      // This grant has no quota left for secrets, so the device claims itself: a new grant has a quota of its own.
       const { person } = this.members.get(our)!;
       yield this.roster.add(our, our, true, this.nameOf(person));
       yield this.roster.agreement(
@@ -128,7 +128,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     if (!this.isIn(our) || this.suspended.includes(our)) return;
     yield* this.ownStatements(profile, boxKey);
     for (const device of this.roster.toConfirm(our)) yield this.#removal(device, this.members.get(device)?.upTo ?? 0);
-    // The last removal is for leaving.
+    // The last removal of the quota is reserved for leaving.
     for (const device of this.roster.orphans(our)) if (this.removalsLeft > 1) yield this.#removal(device, 0);
     for (const removal of this.roster.repeated(our)) if (this.removalsLeft > 1) yield removal;
   }

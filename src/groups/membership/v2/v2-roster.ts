@@ -1,4 +1,4 @@
-/** The members of a group under protocol v2, and the statements that a member can make about them. Pure. */
+/** The members of a group under protocol v2, and the statements that a member can sign about them. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { TranslatedV1 } from '../v1/translation-to-v2.ts';
 import { isLinkKey, lineOf } from '../../keys/key-access.ts';
@@ -21,7 +21,11 @@ export class V2Roster extends BaseRoster {
     super(creator, evaluateV2(creator, []));
   }
 
-  /** Adds statements. @param earlier what was said before the group moved here @returns whether anything changed */
+  /**
+   * Adds statements.
+   * @param earlier the translated v1 statements of an upgraded group
+   * @returns whether anything changed
+   */
   merge(statements: readonly SignedStatement[], earlier: TranslatedV1 = this.#v1): boolean {
     const lasting = this.own;
     this.#v1 = earlier;
@@ -33,27 +37,27 @@ export class V2Roster extends BaseRoster {
     return { removalsOf: (grant) => (index ??= new StatementIndex(this.creator, this.statements)).removalsOf(grant) };
   }
 
-  /** Those that were said with these rules. */
+  /** The stored statements that were signed under v2, without the translations from v1. */
   get own(): readonly SignedStatement[] {
     const earlier = new Set(this.#v1.statements);
     return this.statements.filter((one) => !earlier.has(one));
   }
 
-  /** The hashes of the secrets that make the group's key. In order, and the same for all. */
+  /** The hashes of the current epoch secrets, sorted. They include those of v1 until a `secret` replaces them. */
   override get secrets(): readonly string[] {
     const replaced = new Set(this.counted<NewSecret>('secret').flatMap(({ statement }) => statement.replaces));
     const earlier = this.#v1.secrets.filter((hash) => !replaced.has(hash));
     return [...new Set([...earlier, ...super.secrets])].sort();
   }
 
-  /** Whether that device signed it with the rules before, and a removal with these ones does not keep it. */
+  /** Whether a v2 removal of its author cuts this v1 statement. */
   isTooLate({ by, id }: Pick<SignedStatement, 'by' | 'id'>): boolean {
     const earlier = new Set(this.#v1.statements);
     const ends = this.state.grants.flatMap((grant) => (grant.device === by ? grant.ends : []));
     return ends.some((end) => !earlier.has(end) && !end.statement.keeps.includes(id));
   }
 
-  /** Whether an `upgrade` counts. The key of a link cannot sign one: its holder may be no member. */
+  /** Whether an `upgrade` statement counts. A link key cannot sign one: its holder may be no member. */
   get isUpgraded(): boolean {
     return this.counted('unknown').some(
       ({ statement }) =>
@@ -67,7 +71,7 @@ export class V2Roster extends BaseRoster {
     return { type: 'upgrade', ...this.origin(by) };
   }
 
-  /** Whether that device can let one more in. */
+  /** Whether the device can admit one more. */
   mayAdd(by: PeerId): boolean {
     const grant = this.signingGrantOf(by);
     return grant !== undefined && this.#left(grant, 'add') > 0 && hasRoom(this.state.grants, grant);
@@ -85,25 +89,29 @@ export class V2Roster extends BaseRoster {
     return !this.#after(by, this.removal(by, device, 0)).isIn(device);
   }
 
-  /** The members as they would be with one more statement. */
+  /** A trial roster with one more statement, whose id is `trial`. */
   #after(by: PeerId, statement: Statement): V2Roster {
     const trial = new V2Roster(this.creator);
     trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
     return trial;
   }
 
-  /** @param by a device that is in, as in the methods below, or a key that can let one in */
+  /**
+   * Drafts an `add`.
+   * @param by a member, as in the methods below, or a link key
+   */
   add(by: PeerId, device: PeerId, isOwn: boolean, name: string, isKey?: boolean): Add {
     return { type: 'add', ...this.origin(by), device, isOwn, name, isKey };
   }
 
   /**
-   * @param upTo the device's last message that still counts
+   * Drafts a removal.
+   * @param upTo the number of the device's last message that still counts
    * @param unseen ids of statements by the device that nobody has seen yet, and that count all the same
    */
   removal(by: PeerId, device: PeerId, upTo: number, unseen: readonly string[] = []): Removal {
     const ends = this.state.grants.filter((grant) => grant.device === device).map(({ add }) => add);
-    // Its keys that nobody has used end with it. If a stolen device has removed ours, that must not count.
+    // The device's unused link keys end with it. Its removal of `by` is not kept either, since it may be stolen.
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
@@ -113,13 +121,15 @@ export class V2Roster extends BaseRoster {
       .filter((one) => one.by === device && !unused.has(one.id))
       .filter(({ statement }) => statement.type !== 'remove' || statement.device !== by)
       .map(({ id }) => id);
-    // Another device may have removed it, and known of more.
+    // An earlier removal of the device may keep statements that have not arrived here.
     const known = this.endsOf(device).flatMap(({ statement }) => (statement.type === 'remove' ? statement.keeps : []));
     const more = [...unseen, ...known].filter((id) => !this.has(id));
     return { type: 'remove', ...this.origin(by), device, ends, keeps: [...new Set([...keeps, ...more])], upTo };
   }
 
-  /** Ends a grant that nobody has seen. Its device is unknown, so the grant's id stands in for that. */
+  /**
+   * Drafts the removal of a grant that nobody has seen. Its device is unknown, so the grant's id stands in for that.
+   */
   revocation(by: PeerId, grant: string): Removal {
     return {
       type: 'remove',
@@ -131,7 +141,7 @@ export class V2Roster extends BaseRoster {
     };
   }
 
-  /** Removals that were undone, as `by` can sign them again. */
+  /** Drafts again the removals that were undone, where `by` has the authority. */
   repeated(by: PeerId): readonly Removal[] {
     const our = this.signingGrantOf(by);
     if (our === undefined) return [];
@@ -141,7 +151,7 @@ export class V2Roster extends BaseRoster {
       const ended = this.state.grants.filter((one) => one.device === device && one.ends.length > 0);
       const ends = [grant, ...ended].map(({ add }) => add);
       const removal = { type: 'remove' as const, ...this.origin(by), device, ends, keeps, upTo };
-      // One that would not count would be signed again at every tick, until the quota is used up.
+      // A removal that would not count would be signed again at every tick, until the quota is used up.
       return isAbove && this.#after(by, removal).state.counted.has('trial') ? [removal] : [];
     });
   }
@@ -150,10 +160,12 @@ export class V2Roster extends BaseRoster {
     return { type: 'profile', ...this.origin(by), name, key };
   }
 
-  /** Replaces all secrets, also those that we lack. So nobody can stop a group by keeping one. */
+  /**
+   * Drafts a `secret` that replaces all others, also those that this device lacks. So withholding one stalls nobody.
+   */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
-    // The current ones come first, since a statement has no room for more.
+    // The current secrets come first, since the list may be cut at its limit.
     const replaces = [...new Set([...this.#v1.secrets, ...ids])].slice(0, MAX_REPLACED);
     const grant = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
     const out = this.access.outFor(grant);
@@ -165,7 +177,9 @@ export class V2Roster extends BaseRoster {
     return this.#grantForSecrets(by) !== undefined;
   }
 
-  /** The secrets that a removal keeps use up the quota of a grant, also once that removal is overruled. */
+  /**
+   * A grant of the device with quota for a secret. Secrets that a removal keeps use it up, even if that is overruled.
+   */
   #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
     const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {
       const kept = this.statements.flatMap(({ by, statement }) =>
@@ -181,8 +195,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Devices that are out, but only by their own word or that of devices that came after them. They could take it back.
-   * @returns those that `by` should remove, too, so that they cannot
+   * The devices whose removal `by` should confirm with one of its own. They are out only by their own goodbye, or by a
+   * removal from a junior device of their person, so they could undo it.
    */
   toConfirm(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);

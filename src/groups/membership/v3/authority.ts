@@ -1,4 +1,4 @@
-/** Decides who may sign what, given the roles (docs/protocol/membership.md, "Authority"). Pure. */
+/** Decides who may sign what, given the roles (docs/protocol/membership.md, "Authority"). Sans-I/O. */
 import type { Add, InvitePolicy, Removal, Restriction, SignedStatement } from '../statements.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
@@ -25,7 +25,7 @@ export class Authority {
     [this.terms, this.#tree, this.#restrictionsOf] = [terms, tree, restrictionsOf];
   }
 
-  /** The same group under other terms. */
+  /** The authority that the same grants would have under other terms. */
   under(terms: RoleTerms): Authority {
     return new Authority(this.#tree, terms, this.#restrictionsOf);
   }
@@ -55,7 +55,10 @@ export class Authority {
     }
   }
 
-  /** @param add the id of an `add` that exists already. A restriction can keep it */
+  /**
+   * Whether the person may invite.
+   * @param add the id of an `add` that exists already, which a restriction can keep
+   */
   mayInvite(person: GrantNode, add: string = ''): boolean {
     if (this.isOfficer(person)) return true;
     const isKept = ({ statement }: SignedStatement<Restriction>): boolean => statement.keeps.includes(add);

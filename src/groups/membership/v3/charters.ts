@@ -1,6 +1,6 @@
 /**
- * Writes charters and successions so that new roles change nothing that has happened (docs/protocol/membership.md,
- * "Rules for signing"). Pure.
+ * Drafts charters and successions so that new roles change nothing that has happened (docs/protocol/membership.md,
+ * "Rules for signing"). Sans-I/O.
  */
 import type { Charter, SignedStatement, Succession } from '../statements.ts';
 import type { RoleTerms } from './authority.ts';
@@ -8,7 +8,7 @@ import { V3State } from './evaluation.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 
-/** The types whose validity depends on roles. */
+/** The statement types whose validity depends on roles. */
 const ACTS: ReadonlySet<string> = new Set(['add', 'remove', 'restrict', 'release']);
 /** Stands for the id of a statement that is not signed yet. */
 const DRAFT = 'draft';
@@ -17,7 +17,7 @@ type Draft =
   | Omit<Charter, 'admins' | 'inviters' | 'keeps' | 'voids'>
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
 
-/** Completes a charter or a succession that brings these terms. */
+/** Completes a draft with these terms, and with the `keeps` and `voids` that leave the past as it is. */
 export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
   const { tree, counted, authority } = state;
   const next = authority.under(terms);
@@ -37,7 +37,7 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
   if (draft.type === 'succession') {
     keepLine(author);
-    // A device that was away follows one handover after the other.
+    // A device that was offline follows one handover after the other, so the earlier ones must stay pinned.
     for (const one of counted.values()) if (one.statement.type === 'succession' && state.pinned.has(one.id)) keep(one);
   }
   const voids = new Set([
@@ -46,7 +46,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
     ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);
-  // An earlier pin may also have protected a statement from a cut. A trial finds those, and each round keeps more.
+  // An earlier pin may also have protected a statement from a cut. A trial evaluation finds such statements, and each
+  // round keeps more of them.
   for (;;) {
     const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
     const unsigned = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };

@@ -1,4 +1,4 @@
-/** Decides which statements of one person count (docs/protocol/membership.md, "A turn", steps 2 to 4). Pure. */
+/** Decides which statements of one person count (docs/protocol/membership.md, "A turn", steps 2 to 4). Sans-I/O. */
 import { resolveConflicts } from '../conflict-resolution.ts';
 import type { Claim } from '../conflict-resolution.ts';
 import type { Forget, Removal, SignedStatement } from '../statements.ts';
@@ -15,7 +15,7 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
-  // A device that was away needs the oldest handover first. Those that it has followed are pinned, and use no quota.
+  // An offline device needs the oldest handover first. Those that it has followed are pinned, and use no quota.
   succession: 16,
   agree: -1,
   forget: -1,
@@ -38,9 +38,9 @@ export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
 }
 
 /**
- * Settles the disputes between a person's devices.
- * @param candidates by place, with the person's first grant first. Those of a place are sorted by age
- * @returns the ids of those that stand
+ * Resolves the conflicts between a person's devices.
+ * @param candidates by grant, with the person's first grant first. Those of one grant are sorted by age
+ * @returns the ids of the candidates that stand
  */
 export function standingOf(
   tree: GrantTree,
@@ -52,7 +52,7 @@ export function standingOf(
   ]);
   const ids = new Set(all.map(({ id }) => id));
   const goodbyes = all.filter((one) => tree.placeOf(one).isKey && kindOf(tree, one) === 'goodbye');
-  // Two people have used one key, so neither gets in. A key has no devices, so these are all at one place.
+  // Two people have used one link key, so neither gets in. A key claims no devices, so these share one grant.
   if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
   const attackedBy = (removal: SignedStatement): readonly string[] => {
     if (!isRemoval(removal)) return [];
@@ -68,8 +68,8 @@ export function standingOf(
 }
 
 /**
- * The first claim of a circle that depends on no claim outside it: a source of the graph's condensation. A claim that
- * only waits for a circle must not decide it, since its device may have removed nobody.
+ * The first claim of a cycle that depends on no claim outside it: a source of the graph's condensation. A claim that
+ * only waits for a cycle must not decide it, since its device may have removed nobody.
  */
 function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);
@@ -97,7 +97,11 @@ export function isForgettable(tree: GrantTree, { statement }: SignedStatement): 
   return statement.type === 'add' ? !statement.isOwn : statement.type === 'restrict' || statement.type === 'release';
 }
 
-/** Applies the newest `forget` and the quotas. @param standing at one place, the oldest first @returns what remains */
+/**
+ * Applies the newest `forget` and the quotas.
+ * @param standing the standing statements of one grant, the oldest first
+ * @returns the statements that remain
+ */
 export function retainedOf(tree: GrantTree, standing: readonly SignedStatement[]): ReadonlySet<SignedStatement> {
   const forget = standing.findLast((one): one is SignedStatement<Forget> => one.statement.type === 'forget')?.statement;
   const kept = new Set(forget?.keeps);

@@ -1,9 +1,8 @@
 /**
  * Evaluates the statements of a group under protocol v3 (docs/protocol/membership.md, "Evaluation" and "The result").
- * Pure.
  *
- * People take turns: the owner, the admins, and then everybody from the creator downwards. Nobody has authority over
- * an earlier turn, so a turn never changes what was decided before it.
+ * People take turns: the owner, the admins, and then everybody from the creator downwards. Nobody has authority over an
+ * earlier turn, so a turn never changes what was decided before it. Sans-I/O.
  */
 import type { MemberRole } from '../membership-log.ts';
 import { lastOf } from '../membership-state.ts';
@@ -15,11 +14,11 @@ import { byId } from './grant-tree.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 import { isRemoval, kindOf, retainedOf, standingOf } from './evaluation-turn.ts';
 
-/** `add` statements that count, with the ended ones. Honest nodes stop inviting at half of it. */
+/** The most `add` statements that count, including ended grants. Honest nodes stop inviting at half of it. */
 export const MAX_GRANTS = 4_096;
-/** Devices that one person can claim. Honest nodes stop at half of it. */
+/** The most devices that one person can claim. Honest nodes stop at half of it. */
 export const MAX_CLAIMS = 256;
-/** Stored statements that do not count, and their bytes. */
+/** The most stored statements that do not count, and their total bytes. */
 const MAX_IDLE = 1_024;
 const MAX_IDLE_BYTES: number = 2 ** 20;
 
@@ -44,11 +43,11 @@ export class V3State implements MembershipState {
   /** The ids of the statements that count because a succession or a charter keeps them. */
   readonly pinned: Set<string> = new Set<string>();
   readonly voids: Set<string> = new Set<string>();
-  /** The valid successions that a member stands behind, and that this node has not followed. */
+  /** The valid successions that a member has signed or follows, and that this node does not follow. */
   readonly proposals: readonly SignedStatement<Succession>[];
   authority: Authority;
   readonly #discarded = new Set<string>();
-  /** Statements that count, by the id of the grant or the restriction that it concerns. */
+  /** Three indexes of counting statements, by the id of the grant or the restriction that each concerns. */
   readonly #removals = new Map<string, SignedStatement<Removal>[]>();
   readonly #restrictions = new Map<string, SignedStatement<Restriction>[]>();
   readonly #releases = new Map<string, SignedStatement<Release>[]>();
@@ -103,7 +102,7 @@ export class V3State implements MembershipState {
     });
   }
 
-  /** Whether that message of the grant's device counts by this grant. */
+  /** Whether this grant makes its device's message with that number count. */
   admits(grant: GrantNode, number: number): boolean {
     if (!this.exists(grant) || grant.isKey) return false;
     const isBeyond = ({ statement }: SignedStatement<Removal>): boolean => number > lastOf(statement, grant.device);
@@ -118,7 +117,7 @@ export class V3State implements MembershipState {
       .filter(({ statement }) => this.tree.targetsOf(statement).some(({ id }) => id === grant));
   }
 
-  /** Takes the admins and the rule for invites from the live charters, or else from the succession. */
+  /** Takes the admins and the invite policy from the live charters, or else from the succession. */
   #adopt(succession: Succession | undefined): void {
     const { tree, authority } = this;
     const charters = [...this.counted.values()].filter(
@@ -227,12 +226,12 @@ export class V3State implements MembershipState {
   }
 
   #listStored(): ReadonlyMap<string, SignedStatement> {
-    // A proposal is valid only together with the lines that it pins, whoever has forgotten them.
+    // A proposal is valid only together with the statements that it pins, so a `forget` must not discard them.
     for (const { id, statement } of this.proposals)
       for (const kept of [id, ...statement.keeps]) this.#discarded.delete(kept);
     const stored = new Map<string, SignedStatement>();
     let [idle, bytes] = [0, 0];
-    // A reader gets each statement after the `add` of its place.
+    // In this order, a receiver gets each statement after the `add` of the grant that it was signed under.
     for (const { add, statements } of this.tree.grants.values())
       for (const one of add === undefined || stored.has(add.id) ? statements : []) {
         if (!this.counted.has(one.id)) {

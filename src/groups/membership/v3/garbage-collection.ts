@@ -1,6 +1,6 @@
 /**
  * Garbage collection of the membership log: finds the statements that a device can forget, so that a group has no limit
- * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Pure.
+ * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Sans-I/O.
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { SignedStatement } from '../statements.ts';
@@ -9,14 +9,17 @@ import { groupBy } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 import { isForgettable, isRemoval } from './evaluation-turn.ts';
 
-/** Former members whose messages one device keeps valid, and the same in a group with many grants (our choice). */
+/**
+ * The most former members whose messages one device keeps valid. In a group of {@link MANY_GRANTS}, the lower limit
+ * applies (our choice).
+ */
 export const MAX_FORMER_AUTHORS = 128;
 const MIN_FORMER_AUTHORS = 16;
 const MANY_GRANTS = 1_024;
 /** A `forget` lists all that stays, so a device waits until it can drop this many statements (our choice). */
 export const FORGET_BATCH = 32;
 
-/** @returns the `keeps` of a new `forget` at this grant, if one is due */
+/** The `keeps` of a new `forget` at this grant, if one is due. */
 export function keepsToForget(state: V3State, grant: GrantNode): readonly string[] | undefined {
   const { tree, counted, pinned } = state;
   const own = grant.statements.filter((one) => counted.has(one.id) && isForgettable(tree, one));

@@ -1,28 +1,28 @@
 /**
  * The tree of all grants that statements describe, whether they count or not (docs/protocol/membership.md, "Grants and
- * people"). Pure.
+ * people"). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION } from '../statements.ts';
 import type { Add, Removal, SignedStatement } from '../statements.ts';
 
 export class GrantNode {
-  /** The id of its `add`, or {@link CREATION}. */
+  /** The id of the grant's `add`, or {@link CREATION}. */
   readonly id: string;
   readonly device: PeerId;
   readonly add: SignedStatement<Add> | undefined;
   readonly parent: GrantNode | undefined;
-  /** The length of its line, without itself. */
+  /** The number of grants above this one. */
   readonly depth: number;
   readonly isKey: boolean;
-  /** Its signer claims the device, and the device has not agreed. */
+  /** True if the signer claims the device, and the device has signed no `agree`. */
   readonly isUnanswered: boolean;
   readonly person: GrantNode;
   readonly claimant: GrantNode;
-  /** The authentic statements that have it as their `place`, the oldest first. */
+  /** The authentic statements that were signed under this grant, the oldest first. */
   readonly statements: readonly SignedStatement[];
 
-  /** @param named the statements that name it as their `place`, whoever signed them */
+  /** @param named the statements that name this grant as their `place`, by any author */
   constructor(device: PeerId, named: readonly SignedStatement[], add?: SignedStatement<Add>, parent?: GrantNode) {
     const { isOwn = false, isKey = false, count = 0 } = add?.statement ?? {};
     [this.id, this.device, this.add, this.parent] = [add?.id ?? CREATION, device, add, parent];
@@ -44,14 +44,14 @@ export class GrantNode {
 }
 
 export class GrantTree {
-  /** By id. A parent comes before its children. */
+  /** All grants by id. A parent comes before its children. */
   readonly grants: ReadonlyMap<string, GrantNode>;
   /** The authentic statements, by id. */
   readonly statements: ReadonlyMap<string, SignedStatement>;
   /** The grants of each person: the first one, and then the others from the oldest `add` on. In the order of turns. */
   readonly people: ReadonlyMap<GrantNode, readonly GrantNode[]>;
   readonly #ofDevice: ReadonlyMap<PeerId, readonly GrantNode[]>;
-  /** The keys that each grant has signed. */
+  /** The link keys that were granted under each grant. */
   readonly #keys: ReadonlyMap<GrantNode | undefined, readonly GrantNode[]>;
   readonly #claimed: ReadonlyMap<GrantNode, readonly GrantNode[]>;
 
@@ -81,19 +81,21 @@ export class GrantTree {
     return this.#ofDevice.get(device) ?? [];
   }
 
-  /** The grants whose claimant this is, itself included. */
+  /** The grants that have this claimant, itself included. */
   claimedBy(claimant: GrantNode): readonly GrantNode[] {
     return this.#claimed.get(claimant) ?? [];
   }
 
-  /** The grants that a removal would end. Their keys go with them, since the removed device knows the private half. */
+  /**
+   * The grants that a removal would end. Their link keys go with them, since the removed device knows the private half.
+   */
   targetsOf({ ends, last }: Pick<Removal, 'ends' | 'last'>): readonly GrantNode[] {
     const named = this.grants.get(ends[0]!);
     const grants = named === undefined ? [] : last === undefined ? [named] : this.claimedBy(named);
     return [...new Set([...grants, ...grants.flatMap((grant) => this.#keys.get(grant) ?? [])])];
   }
 
-  /** The statements of a list whose whole line is in the list, too. */
+  /** The statements that a list of ids pins: those whose whole line of grants is in the list, too. */
   pinnedBy(ids: Iterable<string>): readonly SignedStatement[] {
     const listed = new Set(ids);
     const pinned = new Map<string, SignedStatement>();

@@ -1,4 +1,4 @@
-/** Decides which succession a device follows (docs/protocol/membership.md, "Following a succession"). Pure. */
+/** Decides which succession a device follows (docs/protocol/membership.md, "Following a succession"). Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION } from '../statements.ts';
 import type { SignedStatement, Succession } from '../statements.ts';
@@ -22,7 +22,7 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
   return grants.length === 0 ? undefined : CREATION;
 }
 
-/** Takes the census in that reign, and then in each one to which the device moves without its user's word. */
+/** Evaluates the log in that reign, and then in each one to which the device moves without asking its user. */
 export function evaluateFrom(tree: GrantTree, reign: string, device: PeerId): V3State {
   for (let state = new V3State(tree, reign), seen = new Set([reign]); ;) {
     const next = handoverIn(state) ?? siblingsChoiceIn(state, device);

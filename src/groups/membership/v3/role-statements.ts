@@ -1,5 +1,5 @@
 /**
- * The statements by which this device changes the roles of a group under protocol v3. As in `Membership`, the caller
+ * The statements by which this device changes the roles of a group under protocol v3. As in `MembershipLog`, the caller
  * signs and merges each before it takes the next. A page loads this file with the first such change.
  */
 import { assert } from '../../../base/errors.ts';
@@ -34,7 +34,7 @@ export class RoleStatements {
     return this.#state.authority.terms;
   }
 
-  /** Why this device cannot give the person with these devices that role, if it cannot. */
+  /** The reason why this device cannot give that role to the person with these devices, if there is one. */
   refusalToSet(devices: readonly PeerId[], role: MemberRole): string | undefined {
     const [{ tree, counted, authority }, ours] = [this.#state, this.#roles.roleOf(this.#our)];
     const [grant] = this.#roster.grantsOf(this.#our);
@@ -50,7 +50,10 @@ export class RoleStatements {
     return used + people.length > QUOTAS[kind] ? 'no-roles-left' : undefined;
   }
 
-  /** @param lastOf the number of the last message that this node has of a device */
+  /**
+   * The statements that give a person a role.
+   * @param lastOf the number of the last message that this node has of a device
+   */
   *setRole(devices: readonly PeerId[], role: MemberRole, lastOf: LastOf): Iterable<object> {
     const people = this.#roles.peopleOf(devices).map(({ id }) => id);
     // A reader who has taken over is the owner, and still restricted.
@@ -58,7 +61,7 @@ export class RoleStatements {
     for (const statement of this.#setRole(people, role, lastOf)) yield bodyFor(statement);
   }
 
-  /** Each statement gives a new census, so this holds ids and not grants. */
+  /** Holds ids, and not grants, since each merged statement replaces the evaluated state. */
   *#setRole(people: readonly string[], role: MemberRole, lastOf: LastOf): Iterable<Statement> {
     if (people.includes(this.#terms.owner.id)) return;
     const isAdmin = this.#admins.some((id) => people.includes(id));
@@ -72,7 +75,7 @@ export class RoleStatements {
     if (inviters !== this.#roles.inviters) yield bodyFor(this.#charter(this.#admins, inviters));
   }
 
-  /** Proposes our user as the owner. This device follows its own proposal. */
+  /** Proposes the local user as the owner. This device follows its own proposal. */
   *propose(): Iterable<object> {
     const { id } = this.#roster.grantsOf(this.#our)[0]!.person;
     const before = this.#roles.proposals;

@@ -74,7 +74,7 @@ export class V3Roles implements Roles {
     return new Map([...devices].map((device) => [device, rangesOf(device)]));
   }
 
-  /** The people whose devices these are. A bare claim of a device counts only if it has no other grant. */
+  /** The people who have these devices. An unanswered claim of a device counts only if it has no other grant. */
   peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
     const grants = devices.flatMap((device) => {
       const all = this.roster.grantsOf(device);
@@ -94,7 +94,7 @@ export class V3Roles implements Roles {
     this.roster.reign = id;
   }
 
-  /** The last message of each device of these people. */
+  /** The number of the last message of each device of these people. */
   positionsOf(people: readonly GrantNode[], lastOf: LastOf): Positions {
     const { tree } = this.#state;
     const grants = people.flatMap((person) => tree.claimedBy(person));

@@ -31,7 +31,7 @@ const grant = z.pipe(
 );
 const number = z.int().check(z.minimum(0));
 const ids = z.array(id);
-// Which characters are visible changes with Unicode, so that must not decide whether a statement counts.
+// The set of visible characters changes with Unicode, so it must not decide whether a statement counts.
 const name = z.pipe(
   z.string().check(z.refine((text) => encoder.encode(text).length <= MAX_NAME_BYTES)),
   z.transform((text) => (isPersonName(text) ? text : '?')),
@@ -101,7 +101,7 @@ function statementIn(body: unknown, length: number): Statement | undefined {
   }
   const read = known.safeParse(body).data;
   if (read?.type !== 'remove' && read?.type !== 'expel') return read;
-  // The code that all versions share knows one type of removal.
+  // The code that v2 and v3 share knows only one type of removal, so an `expel` becomes a `remove` with `last`.
   const { grant: target, last: upTo, ...rest } = read;
   return {
     ...rest,

@@ -9,7 +9,7 @@ import { V3Roster } from './v3-roster.ts';
 import { V3Roles } from './roles.ts';
 import { bodyFor, decodeV3Statement } from './statement-wire.ts';
 
-/** The largest statement that a letter takes beside a secret. */
+/** The largest statement that fits a sealed box beside a secret, in bytes. */
 const MAX_BOXED_STATEMENT_BYTES = 3_900;
 
 export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements MembershipLog {
@@ -41,8 +41,9 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   }
 
   /**
-   * The reader can judge a grant or a removal only if it knows the officers. If the succession that we follow does not
-   * count there, our profile makes it a proposal. Otherwise the reader would never learn why we tell it nothing.
+   * Adds the statements that name the officers, without which the peer cannot judge a grant or a removal. If the
+   * succession that this device follows does not count at the peer, this device's profile makes it a proposal there.
+   * Otherwise the peer would never learn why it gets no data.
    */
   override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
     const { termsProof, forgetProof, reign = CREATION } = this.roster;
@@ -51,7 +52,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     return new Map([...ahead.map(({ id, signed }) => [id, signed] as const), ...super.proofFor(peer)]);
   }
 
-  /** A charter that no letter takes comes from the keeper's shelf, or from a member. */
+  /** Leaves out a charter that fits no sealed box. The receiver gets that from a keeper's store, or from a member. */
   override get keyProof(): readonly Uint8Array[] {
     const terms = this.roster.termsProof.map(({ signed }) => signed);
     return [...terms.filter(({ length }) => length <= MAX_BOXED_STATEMENT_BYTES), ...super.keyProof];
@@ -102,7 +103,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     if (forget !== undefined) yield bodyFor(forget);
   }
 
-  /** Yields statements until there is no next one, or until one does not count: it would come again for ever. */
+  /** Yields statements until there is no next one, or until one does not count: that one would repeat for ever. */
   *#each(next: () => Statement | undefined): Iterable<object> {
     for (let statement = next(); statement !== undefined; statement = next()) {
       yield bodyFor(statement);

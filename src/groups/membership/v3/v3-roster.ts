@@ -1,6 +1,6 @@
 /**
  * The members of a group under protocol v3, and the grants, removals and secrets that a member can sign
- * (docs/protocol/membership.md, "Rules for signing"). `roles.ts` has the statements about roles. Pure.
+ * (docs/protocol/membership.md, "Rules for signing"). `role-statements.ts` has the statements about roles. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { lineOf } from '../../keys/key-access.ts';
@@ -18,18 +18,24 @@ import type { GrantNode } from './grant-tree.ts';
 import { evaluateFrom, recordedReign } from './reigns.ts';
 import { kindOf, QUOTAS } from './evaluation-turn.ts';
 
-/** Open grants in a group (our choice, as in v2). */
+/** The most open grants in a group (our choice, as in v2). */
 const MAX_OPEN = 256;
 /** A device confirms goodbyes only while it has more removals left than this: its user needs the rest. */
 const RESERVED_REMOVALS: number = MAX_OPEN;
-/** Higher counts of other devices are ignored, or a thief could leave no number for the removal of the stolen one. */
+/**
+ * Higher counts of a person's other devices are ignored, or a thief could use up all counts and prevent its removal.
+ */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
-/** Ids that fit a removal beside the positions of 256 devices. Only a device that floods the log has more. */
+/**
+ * The most ids in a removal's `keeps`, beside the positions of 256 devices. Only a device that floods the log has more.
+ */
 const MAX_KEPT = 3_500;
 
 export class V3Roster extends BaseRoster<V3State> {
   readonly #our: PeerId;
-  /** The succession that this device follows. It may not have arrived yet. `undefined` until a grant names us. */
+  /**
+   * The id of the succession that this device follows, which may not have arrived. `undefined` until it has a grant.
+   */
   reign: string | undefined;
 
   constructor(our: PeerId, creator: PeerId) {
@@ -42,10 +48,14 @@ export class V3Roster extends BaseRoster<V3State> {
     return this.state;
   }
 
-  /** @param lasting the stored statements that stay @returns whether anything changed */
+  /**
+   * Evaluates the log anew with these statements.
+   * @param lasting the stored statements that stay
+   * @returns whether anything changed
+   */
   merge(statements: readonly SignedStatement[], lasting: readonly SignedStatement[] = this.statements): boolean {
     const tree = new GrantTree(this.creator, [...lasting, ...statements]);
-    // The creator's reign is no decision that a saved profile would have to yield to.
+    // The creator's reign is only the default, so a reign that the log records for this device takes precedence.
     const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
     const state = evaluateFrom(tree, wanted ?? CREATION, this.#our);
     const { reign } = state.authority.terms;
@@ -77,20 +87,20 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /** The count of the newest stored `forget` at each place. */
+  /** The `count` of the newest stored `forget` at each grant. */
   get #forgets(): ReadonlyMap<string, number> {
     const all = this.statements.filter(({ statement }) => statement.type === 'forget');
     return new Map(all.map(({ statement: { place, count } }) => [place, count]));
   }
 
-  /** The same for those that a current secret names, and that have not arrived. */
+  /** The `count` of each `forget` that a current secret names and that has not arrived, by grant. */
   get #awaitedForgets(): ReadonlyMap<string, number> {
     const known = this.#forgets;
     const named = this.current.flatMap(({ statement }) => [...(statement.forgot ?? [])]);
     return new Map(named.filter(([place, count]) => count > (known.get(place) ?? 0)).sort((a, b) => a[1] - b[1]));
   }
 
-  /** The open grants of a device: the highest role first, and bare claims last. */
+  /** The open grants of a device: the highest role first, and unanswered claims last. */
   grantsOf(device: PeerId): readonly GrantNode[] {
     const { state } = this;
     const rankOf = (grant: GrantNode): number =>
@@ -106,7 +116,10 @@ export class V3Roster extends BaseRoster<V3State> {
     return this.state.grants.find(({ add }) => add === best?.id);
   }
 
-  /** The count is above those of the device and its person, since a `forget` and a quota compare them. */
+  /**
+   * The `place` and `count` of a new statement. The count exceeds those of the device and its person, since a `forget`
+   * and the quotas compare them.
+   */
   override origin(by: PeerId, place: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
     const { tree } = this.state;
     const siblings = tree.people.get(tree.grants.get(place)!.person)!;
@@ -139,12 +152,12 @@ export class V3Roster extends BaseRoster<V3State> {
     return hasRoom && hasQuota && grant?.isUnanswered === false;
   }
 
-  /** One more than the quota, since a goodbye has a quota of its own. */
+  /** The remaining quota of removals plus one, since a goodbye has a quota of its own. */
   removalsLeft(by: PeerId): number {
     return this.isIn(by) ? this.#left(by, 'remove') + 1 : 0;
   }
 
-  /** The grant from which a device can end another one. */
+  /** The grant of `by` that has the authority to end `grant`, if any. */
   #authorityOver(by: PeerId, grant: GrantNode): GrantNode | undefined {
     return this.grantsOf(by).find(({ person }) => this.state.authority.mayEnd(person, grant));
   }
@@ -162,14 +175,14 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * The next statement on the way to removing these devices. If they are all that a person has, the person goes.
-   * @param devices with the last message of each that counts. The author's own comes last
-   * @param unseen grants for backups that go on working
+   * Drafts the next statement that removes these devices. If they are all that a person has, it expels the person.
+   * @param devices each with the number of its last message that counts. The author's own comes last
+   * @param unseen ids of grants for backups that go on working
    */
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
     const { state } = this;
     const open = [...devices.keys()].flatMap((device) => this.grantsOf(device));
-    // The author gives up the grant that has authority over others last.
+    // The author ends its own grants last, and among them the one with the highest role.
     const grant = open.find(({ device }) => device !== by) ?? open.at(-1);
     if (grant === undefined) return undefined;
     const all = state.tree.claimedBy(grant.claimant).filter((one) => state.isOpen(one));
@@ -205,7 +218,8 @@ export class V3Roster extends BaseRoster<V3State> {
     const seen = withKeys.flatMap(({ statements }) =>
       statements.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
     );
-    // A confirmation keeps what the goodbye keeps and has not arrived: backups, and statements that a letter overtook.
+    // A confirmation keeps what the goodbye keeps and has not arrived: grants of backups, and statements that a sealed
+    // box overtook.
     const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
     const others = grants.filter(({ add, device }) => device === from.device && add !== from.id);
@@ -222,7 +236,7 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /** Ends a grant that nobody has seen. */
+  /** Drafts the removal of a backup's grant that nobody has seen. */
   revocation(by: PeerId, grant: string): Removal {
     return { type: 'remove', ...this.origin(by), ends: [grant], keeps: [], upTo: 0, isRevocation: true };
   }
@@ -265,7 +279,7 @@ export class V3Roster extends BaseRoster<V3State> {
     return undefined;
   }
 
-  /** The `forget` that is due, if it leaves the key as it is and the key excludes everybody who is out. */
+  /** Drafts the `forget` that is due, provided that it leaves the group key as it is and that key is not stale. */
   forget(by: PeerId): Forget | undefined {
     const [grant] = this.grantsOf(by);
     const keeps = grant && keepsToForget(this.state, grant);
@@ -277,7 +291,9 @@ export class V3Roster extends BaseRoster<V3State> {
     return trial.secrets.join() === this.secrets.join() ? statement : undefined;
   }
 
-  /** Replaces all secrets, also those that we lack. So nobody can stop a group by keeping one. */
+  /**
+   * Drafts a `secret` that replaces all others, also those that this device lacks. So withholding one stalls nobody.
+   */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const place = this.signingGrantOf(by);
@@ -289,7 +305,7 @@ export class V3Roster extends BaseRoster<V3State> {
     return { type: 'secret', ...this.origin(by), hash, replaces, out, ...(forgot.size > 0 && { forgot }) };
   }
 
-  /** The statements that show who the officers are, each after those that it needs. */
+  /** The statements that prove who the officers are, each preceded by its dependencies. */
   get termsProof(): readonly SignedStatement[] {
     const { pinned, authority } = this.state;
     const successions = this.counted('succession').filter(({ id }) => pinned.has(id));
@@ -300,7 +316,7 @@ export class V3Roster extends BaseRoster<V3State> {
     return this.withDependencies([...owners, ...successions, ...charters]);
   }
 
-  /** The same for each `forget`, which tells a forgotten device that it is out. */
+  /** Each counting `forget`, preceded by its dependencies. It tells a forgotten device that it is out. */
   get forgetProof(): readonly SignedStatement[] {
     return this.withDependencies(this.counted('forget'));
   }
