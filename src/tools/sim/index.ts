@@ -1,6 +1,6 @@
 /**
- * `hearsay/sim`: a deterministic discrete-event simulator (docs/internals/simulator.md). `simulate` runs thousands of hearsay's
- * protocol cores, and `simulateApp` runs your app on real nodes. The same options and seed give the same run.
+ * `hearsay/sim`: a deterministic discrete-event simulator (docs/internals/simulator.md). `simulate` runs thousands of
+ * hearsay's protocol cores, and `simulateApp` runs your app on real nodes. The same options and seed give the same run.
  * Only `apps`, `removal` and this file, which measures time and memory, depend on the platform.
  */
 import { MAX_HOPS } from '../../wrapper/config.ts';
