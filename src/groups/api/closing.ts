@@ -50,7 +50,7 @@ export class Closing {
   /** Each call resolves once the group has closed. */
   close(): Promise<void> {
     if (this.#closing === undefined) {
-      // Half a farewell would keep a group that we are no longer in.
+      // A running `leave` finishes first. Interrupting it would retain a group of which this device is no member.
       this.#closing = Promise.resolve(this.#leaving)
         .catch(() => undefined)
         .then(() => this.#stop());
@@ -90,7 +90,7 @@ export class Closing {
     const group = this.#group;
     await this.#closing;
     const isHeard = await (await group.departures()).signGoodbye(isEverywhere, isUrgent, successor);
-    // Otherwise a document would be saved after the wipe.
+    // Documents finish first, or one could be saved after the wipe.
     await group.finish();
     await group.shell!.eraseApps();
     await group.files.remove();

@@ -1,5 +1,5 @@
 /**
- * The group that an app holds. It connects the parts that serve the app's calls and streams, and is their way to the
+ * The `Group` that an app holds: a facade over the parts that serve the app's calls and streams, and their way to the
  * core. `group-internals.ts` declares what other folders may use beyond the public `Group`.
  */
 import {
@@ -46,7 +46,7 @@ import { SharedReplicas } from './shared-replicas.ts';
 import { ReportedState } from './reported-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** Events for an app that does not listen yet (our choice). */
+/** The most events that are buffered for an app that has not subscribed to `events$` (our choice). */
 const MAX_BUFFERED_EVENTS = 16;
 const NO_PROPOSALS: readonly Proposal[] = [];
 
@@ -63,7 +63,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly #sharing = new SharedReplicas((run) => this.command(run));
   readonly #keepers$ = new BehaviorSubject<readonly Keeper[]>([]);
   readonly #events = new Subject<GroupEvent>();
-  /** Events that nobody has heard. */
+  /** Events that came while `events$` had no subscriber. The next subscriber gets them. */
   readonly #bufferedEvents: GroupEvent[] = [];
   #departures: Departures | undefined;
   #isClosed = false;
@@ -72,7 +72,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly personal: PersonalStore<T>;
   /** @internal */
   readonly files: MessageFiles;
-  /** By name. @internal */
+  /** The open documents and files that must finish before the group closes, by name. @internal */
   readonly companions: Map<string, Companion> = new Map<string, Companion>();
 
   readonly messages$: Observable<Message<T>>;
@@ -84,7 +84,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly ephemeral$: Observable<EphemeralMessage>;
   /** @internal */
   readonly online$: Observable<ReadonlySet<PeerId>>;
-  /** The news of whichever shell it follows, for apps in the group. @internal */
+  /** The updates of whichever shell the handle follows, for apps in the group. @internal */
   readonly updates$: Subject<GroupUpdate> = new Subject<GroupUpdate>();
 
   readonly send: Group<T>['send'] = (data, options) => this.sendAs(undefined, data, options);
@@ -152,7 +152,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
         heartbeats.listPeople();
       },
     });
-    // It subscribes to the streams above.
+    // `MessageFiles` subscribes to the streams above, so it is made last.
     this.files = new MessageFiles(this, port, (keepers) => this.#keepers$.next(keepers));
   }
 
@@ -199,7 +199,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return (this.#departures ??= new code.Departures(this, this.#port));
   }
 
-  /** Begins at once if the code is there, so that the call keeps its place among the app's other calls. */
+  /** Runs a membership call. It begins at once if its code has loaded, and so keeps its order among the app's calls. */
   async #call<R>(run: (calls: MembershipCalls) => Promise<R>): Promise<R> {
     const code = rareCalls ?? (await loadRareCalls());
     return run(new code.MembershipCalls(this, this.#port, this.#reported));
@@ -226,7 +226,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   // The way to the core.
 
-  /** The shell that it follows. */
+  /** The shell that the handle follows. An upgrade or a merge of groups replaces it. */
   get shell(): GroupShell | undefined {
     return this.#shell;
   }
@@ -251,7 +251,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     }
   }
 
-  /** The error for a reason, in the words of the group's protocol version. @internal */
+  /** The error for a reason of refusal, in the words of the group's protocol version. @internal */
   refusal(reason: string): HearsayError {
     return refusalOf(reason, this.name, { ...rareCalls?.CHANGE_REFUSALS, ...this.protocol.roles?.REFUSALS });
   }
@@ -267,7 +267,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     else if (this.#bufferedEvents.push(event) > MAX_BUFFERED_EVENTS) this.#bufferedEvents.shift();
   }
 
-  /** Emits after this time, or when the group closes: the timer would keep the process running. @internal */
+  /** Emits after this time, or when the group closes, so that the timer cannot keep the process running. @internal */
   after(delayMs: number): Observable<void> {
     return merge(after(this.#port.clock, delayMs), this.#joining.stage$.pipe(ignoreElements(), endWith(undefined)));
   }
@@ -293,7 +293,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#reported.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
   }
 
-  /** Whether it has messages, app entries or shared data. */
+  /** Whether the group has messages, app entries or shared data. */
   get isWritten(): boolean {
     const { hasMessages } = this.#view.history;
     return hasMessages || this.#shell.apps.log.lines.size > 0 || Object.values(this.saved('')).some(hasBytes);
@@ -337,12 +337,12 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   // Ending: see `closing.ts`.
 
-  /** Whether it is closed, or is being closed or left. @internal */
+  /** Whether the group is closed, or is being closed or left. @internal */
   get isEnding(): boolean {
     return this.#isClosed || this.#closing.isClosing || this.#closing.isLeaving;
   }
 
-  /** Before {@link end}: documents save what changed. @returns `undefined` if there are none */
+  /** Has the open documents and files save their changes, before {@link end}. @returns `undefined` if none are open */
   finish(): Promise<unknown> | undefined {
     if (this.companions.size === 0) return undefined;
     return Promise.all([...this.companions.values()].map((companion) => companion.finish()));

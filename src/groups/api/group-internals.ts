@@ -12,7 +12,7 @@ import type { PersonalStore } from '../history/personal-state.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** Access to these members of the group's core. */
+/** Runs commands that may use only the named members of the group's core. */
 interface Commands<Members extends keyof GroupCore> {
   /** Runs one event. Resolves once its changes are on disk. @throws HearsayError if the core refuses it */
   command(run: (core: Pick<GroupCore, Members>) => void): Promise<void>;
@@ -20,7 +20,7 @@ interface Commands<Members extends keyof GroupCore> {
 
 /** The services that documents and devices both use. */
 interface Services {
-  /** The devices that are online. Ours is one of them if we have a link to somebody. */
+  /** The devices that are online. This device is one of them if it has a neighbour. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
   /** The values that `core.save` has saved under keys with this prefix. */
   saved(prefix: string): Readonly<Record<string, unknown>>;
@@ -31,19 +31,19 @@ interface Services {
 /** A group, for the documents and cursors of `hearsay/yjs`. */
 export interface DocumentGroup
   extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral'> {
-  /** The ephemeral values that members send with `core.pass`. Completes when the group closes. */
+  /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */
   readonly ephemeral$: Observable<EphemeralMessage>;
   /** The open documents, by name. The group waits for them before it closes. */
   readonly companions: Map<string, Companion>;
-  /** Whether our user may only read. */
+  /** Whether this device's user has the role `reader`. */
   readonly isReader: boolean;
   /** The error for one of the group's reasons to refuse a call. */
   refusal(reason: string): Error;
-  /** Whether a member is online who forgets what we do not repeat every 15 s. */
+  /** Whether a device of release 8aa7245 is online. It forgets ephemeral state that is not repeated every 15 s. */
   readonly hasLegacyMemberOnline: boolean;
   /** Resolves once the core knows every replica that `share` has got. */
   whenShared(): Promise<void>;
-  /** Resolves when everything that the members who are online have is here, too, or after this time. */
+  /** Resolves once this device has caught up with its neighbours, or after this time. */
   caughtUp(withinMs: number): Promise<void>;
 }
 
@@ -63,13 +63,13 @@ export interface DeviceGroup
   readonly shell: GroupShell | undefined;
   departures(): Promise<Departures>;
   readonly personal: PersonalStore<unknown>;
-  /** Whether none but these devices was ever in the group. */
+  /** Whether no device but these was ever in the group. */
   isOnlyOf(ours: readonly PeerId[]): boolean;
   /** For a newcomer: resolves once this device is a member and has the history, or after this time. */
   joined(withinMs: number): Promise<void>;
 }
 
-/** @param group from `node.group` or `node.accept` */
+/** The handle behind a public facade. @param group from `node.group` or `node.accept` */
 const handleOf = (group: Pick<Group, 'share'>): GroupHandle => implementationOf(group) as GroupHandle;
 
 export const documentGroupOf: (group: Pick<Group, 'share'>) => DocumentGroup = handleOf;

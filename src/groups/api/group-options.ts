@@ -1,4 +1,4 @@
-/** Checks what an app says about a group: its name, its schema, and how much to store. */
+/** Validates the options with which an app opens a group: its name, its schema, and its retention. */
 import { expectObject, nameInUse, optionsOf } from '../../base/argument-checks.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { isName, MAX_NAME_BYTES } from '../../marks/names.ts';
@@ -6,7 +6,7 @@ import { isSchema } from '../../marks/schema.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { GroupOptions } from '../group.ts';
 
-/** Our choice: a chat of a year, and photos. Phones can afford it. */
+/** The default retention (our choice: a year of chat, with photos, which phones can afford). */
 export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
@@ -30,8 +30,8 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
 }
 
 /**
+ * Validates a group's options, and fills in the default retention.
  * @param maxBytes the most that a group may store
- * @returns how much it stores
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Retention {

@@ -1,4 +1,4 @@
-/** What the group that an app holds needs of its node, and what stands on it. Types only. */
+/** The interfaces between a group's handle, its node, and the documents that depend on it. Types only. */
 import type { Clock } from '../../base/clock.ts';
 import type { FilesContext } from '../files/file-types.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -6,11 +6,11 @@ import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
 import type { Invites } from '../../pals/invites.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
-/** Something that stands on a group, such as a document that is open. For `hearsay/yjs`. */
+/** A resource that depends on a group, such as an open document of `hearsay/yjs`. */
 export interface Companion {
-  /** The group will close. Resolves once everything is on disk, or was reported. */
+  /** Called before the group closes. Resolves once everything is on disk, or its failure was reported. */
   finish(): Promise<void>;
-  /** The group's store may be another one now: it was replaced, or read again after a failure. */
+  /** Called when the group's saved values may differ: they were replaced, or read again after a failure. */
   restored(): void;
 }
 
@@ -23,7 +23,7 @@ export interface LinkOptions {
 
 export interface HandlePort {
   readonly our: PeerId;
-  /** What our user wants to be called. */
+  /** The display name of this device's user. */
   readonly name: string;
   readonly clock: Clock;
   readonly invites: Invites;
@@ -31,16 +31,16 @@ export interface HandlePort {
   readonly keepers: KeeperLinks;
   /** Makes a link to the group that any member can honour. The group of a user's devices has no invites. */
   linkForAnyMember?(options: LinkOptions): Promise<string>;
-  /** The group closes. It has closed once the promise resolves; if it rejects, the group stays open. */
+  /** Reports that the group closes. It has closed once the promise resolves; if it rejects, the group stays open. */
   closes(closing: Promise<void>): void;
-  /** Our user leaves the group with these devices. */
+  /** Reports that the user leaves the group with these devices. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
-  /** Whether our user has accepted a link to the group, and the grant may not have arrived. */
+  /** Whether the user has accepted a link to the group, and the grant may not have arrived. */
   isAwaited(name: string): boolean;
-  /** This device has signed its goodbye. */
+  /** Saves the record of this device's membership, after it has signed its goodbye. */
   remembers(name: string, past: PastMembership): Promise<void>;
-  /** Goes on under that protocol version, in the same handle, unless the group has reached it. */
+  /** Upgrades the group to this protocol version, in the same handle, unless it has reached that version. */
   moves(version: number): Promise<void>;
-  /** The group was left for good. @param isHeard `false` if the goodbye has yet to reach somebody */
+  /** Reports that the group was left for good. @param isHeard `false` if the goodbye has yet to reach anybody */
   left(name: string, isHeard: boolean): Promise<void>;
 }

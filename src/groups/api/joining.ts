@@ -12,7 +12,7 @@ import type { HistoryView } from '../history/history-view.ts';
 import { refusalOf } from './refusal-errors.ts';
 import type { ReportedState } from './reported-state.ts';
 
-/** How long a message waits for our admission, in ms: as long as a newcomer for the history. */
+/** How long a write waits for this device's admission, in ms: as long as a newcomer waits for the history. */
 const ADMISSION_MS = 5_000;
 
 type Stage = 'switching' | 'joining' | 'ready';
@@ -66,7 +66,9 @@ export class JoinStages<T> {
       await firstValueFrom(this.stage$.pipe(filter((stage) => stages.includes(stage))), { defaultValue: undefined });
   }
 
-  /** Somebody has let us in, but we learn of it from a member who is online. So the first words wait a moment. */
+  /**
+   * Resolves once this device knows of its admission, which it learns from an online member. Rejects after a timeout.
+   */
   async admitted(): Promise<void> {
     const [group, reported] = [this.#group, this.#reported];
     await this.reached('ready');
@@ -76,7 +78,7 @@ export class JoinStages<T> {
   }
 
   /**
-   * For a newcomer: resolves once we are a member and have the history, or after this time.
+   * For a newcomer: resolves once this device is a member and has the history, or after this time.
    * @param isRead whether that history counts as read
    */
   async joined(withinMs: number, isRead: () => boolean): Promise<void> {
@@ -84,23 +86,23 @@ export class JoinStages<T> {
     this.isLive = false;
     const upToDate$ = merge(reported.sync$, group.people$).pipe(filter(() => reported.isUpToDate));
     await firstValueFrom(merge(upToDate$, group.after(withinMs)));
-    // Joining has worked, whatever becomes of the marks.
+    // Joining has succeeded, even if the read marks cannot be saved.
     if (isRead()) await group.personal.setBaseline().catch(() => undefined);
-    // In order: what we wrote before comes first.
+    // Pending messages go first, ahead of the writes that wait for the stage `ready`.
     await this.sendPending();
     this.stage$.next('ready');
     this.isLive = true;
-    // Nobody has noticed us before.
+    // Members did not list this device before its admission, so it announces itself again.
     this.#heartbeats.beat(true);
   }
 
-  /** Says what we wrote before we joined, once somebody can take it. If that fails, the next tick tries again. */
+  /** Sends the messages that the user wrote before joining, once this device is up to date. The next tick retries. */
   async sendPending(): Promise<void> {
     const [group, view] = [this.#group, this.#view];
     if (!view.history.hasPending || !this.#reported.isUpToDate || group.isReader) return;
     const over = (): void => {
       this.#sendingPending = undefined;
-      // Another device of ours may have said some of them.
+      // Another device of this user may have sent some of the pending messages.
       view.history.setPending(pendingCopiesIn(group.shell!));
       view.listSoon();
       group.files.erase();

@@ -61,12 +61,12 @@ export class MembershipCalls {
   async uninvite(link?: string): Promise<void> {
     const group = this.#group;
     const hasSiblings = group.people.some(({ me, devices }) => me && devices.length > 1);
-    // Our other devices may have made links of which this one has not heard yet.
+    // The user's other devices may have made links that this one has not heard of yet.
     if (link === undefined && hasSiblings) await group.caughtUp(CATCH_UP_MS);
     await this.#port.invites.revoke(link, { group: group.name });
   }
 
-  /** @param id of a person, or of one of our user's devices */
+  /** Serves `Group.remove`. @param id of a person, or of one of this user's devices */
   async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
     const [group, { our, invites }] = [this.#group, this.#port];
     const { now, unfriend } = flagsOf(options, { now: true, unfriend: false });
@@ -91,7 +91,7 @@ export class MembershipCalls {
     await this.#port.moves(protocol.successor);
   }
 
-  /** A group of protocol v1 goes by way of v2, where release 9ff840f looks for it. */
+  /** Upgrades to the newest protocol. A group of v1 goes by way of v2, where release 9ff840f looks for it. */
   async upgrade(): Promise<void> {
     const group = this.#group;
     if (group.protocol.isNewest) return;

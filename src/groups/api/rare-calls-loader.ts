@@ -1,4 +1,4 @@
-/** Loads the code of the calls that change a group's members. A page fetches it with the first one at the latest. */
+/** Loads `rare-calls-chunk.ts` on demand. A page fetches it with the first such call at the latest. */
 import { lazily } from '../../base/util/lazy-import.ts';
 import type * as code from './rare-calls-chunk.ts';
 

@@ -1,8 +1,8 @@
-/** What the app gets when a group refuses a command. */
+/** Maps the reasons for which a group's core refuses a command to the errors that an app gets. */
 import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 
-/** The reasons, with their errors. `$` stands for the name of the group. */
+/** The error code and message for each reason. `$` stands for the name of the group. */
 export type Refusals = Readonly<Record<string, readonly [ErrorCode, string]>>;
 
 const REFUSALS: Refusals = {
@@ -31,7 +31,11 @@ const REFUSALS: Refusals = {
   ],
 };
 
-/** @param name of the group @param own those of its protocol version, which come first */
+/**
+ * The error for a reason.
+ * @param name of the group
+ * @param own refusals of its protocol version, which take precedence
+ */
 export function refusalOf(reason: string, name: string, own?: Refusals): HearsayError {
   const [code, message] = own?.[reason] ?? REFUSALS[reason] ?? ['HEARSAY_REFUSED', `The group "$" refused: ${reason}.`];
   return new HearsayError(code, { field: 'group', message: message.replace('$', () => name), value: reason });
@@ -53,7 +57,7 @@ export function noGroupError(name: string): HearsayError {
   });
 }
 
-/** Of a message that was to change. */
+/** The error for an edit or a take-back of a message that this user cannot change. */
 export function notOursError(id: string): HearsayError {
   return new HearsayError('HEARSAY_REFUSED', {
     field: 'id',

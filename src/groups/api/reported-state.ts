@@ -4,7 +4,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { KnownPerson, SyncState } from '../core/updates.ts';
 
 export class ReportedState {
-  /** Everybody who is, or was, in the group. */
+  /** All current and former members. */
   people: readonly KnownPerson[] = [];
   readonly sync$: BehaviorSubject<SyncState> = new BehaviorSubject<SyncState>({
     hasNeighbours: false,
@@ -26,7 +26,7 @@ export class ReportedState {
     return this.people.some(({ inside }) => inside.includes(this.#our));
   }
 
-  /** Whether this device is a member, and has all that its neighbours have. */
+  /** Whether this device is a member, and has caught up with its neighbours. */
   get isUpToDate(): boolean {
     return this.isIn && this.sync$.value.isCaughtUp;
   }

@@ -1,8 +1,10 @@
 /**
- * Gives each opener of a group a `send` and an `edit` that apply that opener's schema. No schema ever replaces another.
+ * Gives each opener of a group a facade whose `send` and `edit` apply that opener's schema. No schema ever replaces
+ * another.
  *
- * React code may make a new schema at each render, and renders again for each new object. So schemas that look alike
- * share an object. Looks prove nothing: such an object applies all its schemas, and sends only what they agree on.
+ * React code may make a new schema at each render, and renders again for each new object. So schemas with equal
+ * fingerprints share a facade. A fingerprint proves nothing, so such a facade applies all its schemas, and sends only
+ * data on which they agree.
  */
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { variantOf } from '../../base/util/facade.ts';
@@ -12,8 +14,8 @@ import { compareOutputs } from '../../marks/compare-outputs.ts';
 import type { Group } from '../group.ts';
 
 /**
- * Our choice for three counts: the schemas that share one object, the looks that we remember, and the schemas with the
- * same code that get an object each before we take them for a render loop.
+ * One limit for three counts (our choice): the schemas that share a facade, the fingerprints that are cached, and the
+ * schemas with equal code that get a facade each before they are taken for a render loop.
  */
 const MAX_SCHEMAS = 16;
 
@@ -25,7 +27,7 @@ interface Writer {
 interface SharedFacade {
   readonly facade: Group;
   readonly schemas: Schema[];
-  /** The number of objects so far for schemas with this look. */
+  /** The number of facades so far for schemas with this fingerprint. */
   readonly count: number;
 }
 
@@ -34,7 +36,10 @@ export class SchemaFacades {
   readonly #byFingerprint = new Map<unknown, SharedFacade>();
   #latest: Group | undefined;
 
-  /** @param first the face of `writer`. It takes the first schema, and a call without one gets the latest face */
+  /**
+   * The facade for a schema, or without one the latest facade.
+   * @param first the existing facade of `writer`, which takes the first schema
+   */
   for(writer: Writer, first: Group, schema: Schema | undefined): Group {
     if (schema === undefined) return this.#latest ?? first;
     return (this.#latest = this.#bySchema.get(schema) ?? this.#add(writer, first, schema));
@@ -60,7 +65,7 @@ export class SchemaFacades {
   }
 }
 
-/** @returns the first schema if all would send the same, or else one that refuses the data */
+/** @returns the first schema if all would send the same, or else a schema that refuses the data */
 function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
   const sentBy = (schema: Schema): unknown => {
     try {
@@ -76,7 +81,7 @@ function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
   return { '~standard': { version: 1, vendor: '', validate: () => ({ issues }) } };
 }
 
-/** A text that is the same for schemas that are built alike, and whether functions have a share in it. */
+/** A text that is equal for schemas of equal structure, and whether the schema includes functions. */
 function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
   const seen = new Map<unknown, number>();
   // Only zod 4 is known to describe all that a schema does.
@@ -87,7 +92,7 @@ function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCo
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()
         : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
-    // A default may be made anew at each look.
+    // A default value may be computed anew at each access, so it is left out.
     hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
     if (key === 'defaultValue') return 0;
     if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);

@@ -1,8 +1,10 @@
-/** Loads the code that applies an app's schema to what it sends in a group. A page waits for it only if it has one. */
+/**
+ * Loads the code that validates outgoing data against an app's schema. A page waits for it only if it uses a schema.
+ */
 import { lazily } from '../../base/util/lazy-import.ts';
 import type * as code from './schema-chunk.ts';
 
-/** Set before any group gets a schema. */
+/** The loaded code. It is set before any group gets a schema. */
 export let schemaCode: typeof code | undefined;
 
 export const loadSchemaCode: () => Promise<void> = /* @__PURE__ */ lazily(async () => {

@@ -33,7 +33,7 @@ export class Sending<T> {
     this.#view = view;
   }
 
-  /** @param schema that of the caller. By default, the one that the history reads with */
+  /** Serves `Group.send`. @param schema the caller's schema. By default, the one with which the history is read */
   async send(schema: Schema | undefined, given: unknown, options?: SendOptions): Promise<void> {
     const [group, { our, clock }] = [this.#group, this.#port];
     const isStored = options === undefined || !isEphemeral(optionsOf(options));
@@ -56,7 +56,7 @@ export class Sending<T> {
     await this.#group.files.erased();
   }
 
-  /** Resolves once the entry is on disk, and so are the files that it brings from other groups. */
+  /** Appends an entry. Resolves once it is on disk, and so are the files that it forwards from other groups. */
   append(fields: MessageFields, isBatched?: boolean): Promise<void> {
     return this.#group.files.secure(fields.data, () => this.#group.command((core) => core.append(fields), isBatched));
   }
@@ -78,7 +78,7 @@ export class Sending<T> {
     });
   }
 
-  /** @returns what to send: a copy, since the app may go on with its object before the message leaves */
+  /** Validates outgoing data. @returns a copy to send, since the app may mutate its object before the message leaves */
   #checked(schema: Schema | undefined, given: unknown): unknown {
     const { name, files } = this.#group;
     const checked = this.#view.history.checkToSend(given, schema);

@@ -1,4 +1,4 @@
-/** The data that an app shares in a group, by name. */
+/** The replicas that an app has shared with `group.share`, by name. They are registered with the core in batches. */
 import { expectKey, expectMethods } from '../../base/argument-checks.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { Shared } from '../group.ts';
@@ -8,7 +8,7 @@ const REPLICA: readonly (keyof Replica)[] = ['summary', 'lacks', 'missing', 'mer
 
 export class SharedReplicas {
   readonly all: Map<string, Replica> = new Map<string, Replica>();
-  /** Those that the group will know next. */
+  /** The replicas that wait for the next batch. */
   readonly #next = new Map<string, Replica>();
   readonly #command: (run: (core: GroupCore) => void) => Promise<void>;
   #shared: Promise<void> | undefined;
@@ -22,7 +22,7 @@ export class SharedReplicas {
     expectMethods('replica', replica, `an object with the methods ${REPLICA.join(', ')}`, ...REPLICA);
     this.all.set(name, replica);
     this.#next.set(name, replica);
-    // Those of one moment together: an app may open a thousand documents when it starts.
+    // The calls of one microtask share a command: an app may open a thousand documents when it starts.
     this.#shared ??= Promise.resolve().then(() => this.#shareAll());
     this.#shared.catch(() => undefined);
     const stop = (): void => {
@@ -34,7 +34,7 @@ export class SharedReplicas {
     return Object.assign(stop, { changed: () => this.#try((core) => core.changed(name)) });
   }
 
-  /** Resolves once the group knows everything that {@link share} shares. */
+  /** Resolves once the core knows every replica that was passed to {@link share}. */
   whenShared(): Promise<void> {
     return this.#shared ?? this.#command(() => undefined);
   }
@@ -46,7 +46,7 @@ export class SharedReplicas {
     return this.#command((core) => core.share(replicas));
   }
 
-  /** For what may fail, because the group closes. */
+  /** Runs a command, and ignores its failure, since the group may be closing. */
   #try(run: (core: GroupCore) => void): void {
     this.#command(run).catch(() => undefined);
   }

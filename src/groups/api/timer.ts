@@ -1,4 +1,4 @@
-/** A timer on the node's clock, as a stream. */
+/** A timer on the node's clock, as an observable. */
 import { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 

@@ -1,4 +1,4 @@
-/** Drives the parts of a group's handle: hands each of them its share of the shell's news, and of the periodic tick. */
+/** Drives the parts of a group's handle: dispatches the shell's updates and the periodic tick to them. */
 import { Subject } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
@@ -20,10 +20,10 @@ import type { SharedReplicas } from './shared-replicas.ts';
 import type { ReportedState } from './reported-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** A timer that is later than this, in ms, is one that the browser slows down, since the tab is hidden (our choice). */
+/** A tick that is later than this, in ms, was throttled by the browser in a hidden tab (our choice). */
 const MAX_TIMER_DELAY_MS = 1_000;
 
-/** The part of a group's handle that the feed needs. */
+/** The part of a group's handle that the dispatcher needs. */
 export interface UpdateDispatcherHost<T> {
   readonly isClosed: boolean;
   readonly files: MessageFiles;
@@ -42,7 +42,7 @@ export interface UpdateDispatcherPort<T> {
   readonly heartbeats: Heartbeats;
   readonly joining: JoinStages<T>;
   readonly sharing: Pick<SharedReplicas, 'all'>;
-  /** Continues under the next protocol version. If it fails, the next start tries again. */
+  /** `move` upgrades the group to the next protocol version. If it fails, the next start tries again. */
   readonly calls: { move(): Promise<void> };
 }
 
@@ -62,7 +62,7 @@ export class UpdateDispatcher<T> {
     this.#port = port;
   }
 
-  /** Follows this shell from now on. Resolves with its first news, and once it has our user's name. */
+  /** Subscribes to this shell in place of the previous one. Resolves after its snapshot and its first tick. */
   async follow(shell: GroupShell): Promise<void> {
     const [group, { view, joining }] = [this.#group, this.#port];
     const { people$ } = this.#port.heartbeats.peopleList;
@@ -78,13 +78,13 @@ export class UpdateDispatcher<T> {
     view.history.reread({ muted: group.personal.muted });
     this.#updates = shell.updates$.subscribe({
       next: (update) => this.#dispatch(update),
-      // The shell has given up, so the handle is of no use any more.
+      // The shell has failed for good, so the handle closes.
       error: ({ message: reason = 'the agent has ended' }: Error) => {
         group.warn({ name: 'stopped', reason });
         group.close().catch(() => undefined);
       },
     });
-    // Apps learn of another protocol version here, also if nobody's role has changed.
+    // Emitting `people$` is how apps learn of an upgrade, even if no role has changed.
     if (hasMoved) people$.next([...people$.value]);
     await this.#tick(true);
     joining.isLive = true;
@@ -117,7 +117,7 @@ export class UpdateDispatcher<T> {
   #dispatch(update: GroupUpdate): void {
     const group = this.#group;
     const { clock, reported, view, heartbeats, joining, calls } = this.#port;
-    // In a hidden tab, this is how we notice that it is time.
+    // A hidden tab throttles timers, so an incoming update runs the overdue tick.
     if (clock.now() > this.#nextTickMs + MAX_TIMER_DELAY_MS) void this.#tick();
     for (const part of updatesForFiles(update, this.shell)) group.files.onUpdate(part, joining.isLive);
     group.updates$.next(update);
@@ -154,7 +154,7 @@ export class UpdateDispatcher<T> {
     }
   }
 
-  /** The core has started, or started again from the disk. */
+  /** Applies the snapshot of a core that has started, or was rebuilt from disk. */
   #onSnapshot(update: Extract<GroupUpdate, { type: 'all' }>): void {
     const group = this.#group;
     const { reported, view, heartbeats, joining, sharing, calls } = this.#port;

@@ -1,4 +1,4 @@
-/** Takes the user's own files from the disk into a backup, and back. No group has to run for that, and any may. */
+/** Reads the user's own files from disk into a backup, and writes them back. It works whether or not a group runs. */
 import { openFileStore } from '#file-store';
 import { HearsayError } from '../../base/errors.ts';
 import { sizeOf } from '../files/attachment.ts';
@@ -18,33 +18,33 @@ import { APP_VALUES, ERASED_FILES, restore } from '../core/saved-group.ts';
 import { Keyring } from '../keys/group-crypto.ts';
 import { TakenBackFiles } from './taken-back-files.ts';
 
-/** All files of one backup. It is sealed in one piece, in RAM, also in a phone's browser (our choice). */
+/** The most bytes of files in a backup, which is encrypted in one piece in RAM, also on a phone (our choice). */
 const MAX_BACKUP_BYTES: number = 64 * 2 ** 20;
 
 /** A file of yours that a backup does not hold. */
 export interface LeftOutFile {
-  /** The name of its group. */
+  /** The name of the file's group. */
   readonly group: string;
-  /** As in its `Attachment`. */
+  /** The file's content address, as in its `Attachment`. */
   readonly file: string;
-  /** In bytes. */
+  /** The file's size in bytes. */
   readonly size: number;
-  /** Absent if no message has the file: it is in a document, or was not sent. */
+  /** The file's name. Absent if no message has the file: it is in a document, or was not sent. */
   readonly name?: string;
   /** `no-room`: a backup holds 64 MiB of files. `not-here`: this device has no complete, intact copy. */
   readonly reason: 'no-room' | 'not-here';
 }
 
-/** The content of files, by the name of their group. */
+/** The content of each file in a backup, with the name of its group. */
 export type BackedUpFiles = readonly (readonly [group: string, content: Uint8Array])[];
 
 /** A group as it is saved. */
 export interface GroupOnDisk {
   readonly name: string;
   readonly credentials: GroupCredentials;
-  /** By key, in CBOR. */
+  /** The group's saved values by key, in CBOR. */
   readonly values: Readonly<Record<string, Uint8Array>>;
-  /** Knows no statement yet. */
+  /** An empty membership log, which is filled from `values`. */
   readonly members: MembershipLog;
 }
 
@@ -52,13 +52,13 @@ interface Candidate {
   readonly about: Omit<LeftOutFile, 'reason'>;
   readonly store: FileStore;
   readonly atMs: number;
-  /** Nobody else is in its group, so no friend has a copy. */
+  /** True if no other person is in the file's group, so no friend has a copy. */
   readonly isPrivate: boolean;
 }
 
 /**
- * The files of the user's messages, and all others that this device attached. Those of private groups get room first,
- * and then the newest.
+ * Reads the files of the user's messages, and all others that this device attached. Those of private groups get room
+ * first, and then the newest.
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function readOwnFiles(
@@ -88,7 +88,7 @@ export async function readOwnFiles(
   }
 }
 
-/** They stay like files that this device attached. @throws HearsayError `HEARSAY_STORE_FAILED` */
+/** Stores the files of a backup as if this device had attached them. @throws HearsayError `HEARSAY_STORE_FAILED` */
 export async function writeOwnFiles(dir: string, files: BackedUpFiles): Promise<void> {
   for (const name of new Set(files.map(([group]) => group))) {
     const store = await openFileStore(dir, folderNameOf(name)).catch(failed('restored'));
@@ -126,7 +126,7 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
     const keys = [...saved.keys()].filter((key) => key.startsWith(APP_VALUES + prefix));
     return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
   };
-  // They are still on the disk if the take-back has just come, or the group has not run since.
+  // Taken-back files are still on disk if the take-back has just arrived, or the group has not run since.
   const { files } = new TakenBackFiles(index, {
     our,
     hasFolder: true,
@@ -137,7 +137,7 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
   return [...found.values()];
 }
 
-/** @returns `undefined` if the file was changed or has gone */
+/** Reads a file, and verifies its hash. @returns `undefined` if the file was changed or has gone */
 async function intact(store: FileStore, file: string): Promise<Uint8Array | undefined> {
   try {
     const content = new Uint8Array(await (await store.blob(file, '')).arrayBuffer());

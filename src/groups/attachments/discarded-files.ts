@@ -1,18 +1,19 @@
 /**
- * A merged group shares its folder with the one that takes its name, but not all of its messages are said there again.
- * No take-back could reach the files of the others, so this lists them for `taken-back-files.ts` to delete.
+ * Lists files that a merge of groups has orphaned, for `taken-back-files.ts` to delete. The merged group shares its
+ * folder with the one that takes its name, but not all of its messages are copied, and no take-back could reach the
+ * files of the others.
  */
 import { attachmentsIn } from '../files/attachment.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { MessageFields } from '../messages/log.ts';
 import { DISCARDED_FILES } from '../core/saved-group.ts';
 
-/** Characters of an attachment's key that name its record. The name outlasts a purge, so it is only the start. */
+/** The characters of an attachment's key that name its record. The name outlasts a purge, so it is only a prefix. */
 const NAME_CHARACTERS = 8;
 
 /**
- * Call it in the commit that drops these messages or versions.
- * @param waiting the messages that are still to be said. Their files stay, as do those of stored entries
+ * Lists the files of dropped messages or versions for deletion. Call it in the commit that drops them.
+ * @param pending the messages that have yet to be sent. Their files stay, as do those of stored entries
  */
 export function discardFiles(
   core: GroupCore,

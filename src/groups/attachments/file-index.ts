@@ -1,6 +1,6 @@
 /**
- * Which messages of a group name which files. It covers everything that the device stores, whatever the app shows. It
- * reads the stored messages at the first question, since that takes longer than all the rest of a start. Pure.
+ * An index between a group's messages and the files that they name. It covers all stored messages, whatever the app
+ * shows. It is built at the first query, since that takes longer than the rest of a start. Sans-I/O.
  */
 import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
@@ -19,16 +19,16 @@ export interface FileUse {
   readonly entry: Entry;
 }
 
-/** Copies of one message that count as such, as in the history. */
+/** The most copies of one message that are recognised, as in `copies.ts`. */
 const MAX_COPIES = 32;
 
 export class FileIndex {
-  /** By device. */
+  /** The person who owns each device. */
   #people: ReadonlyMap<string, PeerId> = new Map();
   #unread: readonly Entry[] = [];
-  /** The ids of unread entries that are no longer stored. */
+  /** The ids of entries that were dropped before they were indexed. */
   readonly #gone = new Set<string>();
-  /** By the id of each entry that has files or is a change: the id of its message. */
+  /** For each entry that has files or is a change: the id of its message, by the entry's id. */
   readonly #indexed = new Map<string, string>();
   readonly #byFile = new Lists<FileUse>();
   readonly #byMessage = new Lists<FileUse>();
@@ -58,19 +58,19 @@ export class FileIndex {
     return this.#people.get(device) ?? device;
   }
 
-  /** Begins anew with everything that is stored. */
+  /** Resets the index to these stored entries, which are decoded at the first query. */
   restore(entries: readonly Entry[]): void {
     for (const all of [this.#gone, this.#indexed, this.#byFile, this.#byMessage, this.#changes, this.#copies])
       all.clear();
     this.#unread = entries;
   }
 
-  /** @returns whether any of them has a file or changes a message */
+  /** @returns whether any of the entries has a file or changes a message */
   add(entries: readonly Entry[]): boolean {
     return entries.filter((entry) => this.#add(entry)).length > 0;
   }
 
-  /** @returns as {@link add} */
+  /** @returns whether any of the entries was in the index */
   drop(entries: readonly Entry[]): boolean {
     return entries.filter((entry) => this.#drop(entry)).length > 0;
   }
@@ -108,7 +108,7 @@ export class FileIndex {
     return this.#byFile.at(file).filter(({ entry, message }) => this.#counts(entry, message));
   }
 
-  /** By the id of each message that had files and was taken back: those files, of all its versions. */
+  /** The files of all versions of each message that was taken back, by the message's id. */
   get takenBack(): ReadonlyMap<string, readonly string[]> {
     this.#read();
     const messages = [...this.#byMessage.keys()].filter((id) => this.#isTakenBack(id));
@@ -124,7 +124,7 @@ export class FileIndex {
       try {
         if (!this.#gone.has(idOf(entry.author, entry.number))) this.#add(entry);
       } catch {
-        // It has just left the disk, and the news of that is on its way.
+        // The entry has just left the disk, and its `dropped` update is on its way.
       }
     this.#gone.clear();
   }
@@ -209,7 +209,7 @@ class Lists<T> extends Map<string, T[]> {
   }
 }
 
-/** An app entry only claims to be an edit. Here it is a message of its own. */
+/** An entry's edit or take-back. An app entry is only encoded as an edit, and counts here as a message. */
 function changeIn(entry: Entry): Entry['changes'] {
   return isOfApp(entry) ? undefined : entry.changes;
 }

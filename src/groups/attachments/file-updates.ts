@@ -1,8 +1,8 @@
-/** Translates the news of a group for its files. */
+/** Translates a group's updates for its files, which treat app entries as messages. */
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupUpdate } from '../core/updates.ts';
 
-/** To files, an app entry is a message. So they spread and stay whether the app runs or not. */
+/** Presents app entries as messages, so that their files spread and stay whether the app runs or not. */
 export function updatesForFiles(
   update: GroupUpdate,
   { apps, members }: Pick<GroupShell, 'apps' | 'members'>,

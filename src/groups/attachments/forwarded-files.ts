@@ -1,6 +1,7 @@
 /**
- * Each group stores its own files. When our user sends an attachment of one group in another, this copies the content
- * over. Only for files that this device sent: otherwise a member could fetch any file of our other groups by its name.
+ * Copies a file between groups, which store their files separately, when the user sends an attachment of one in
+ * another. It copies only files that this device sent: otherwise a member could fetch any file of the user's other
+ * groups by its name.
  */
 import type { GroupFiles } from '../files/group-files.ts';
 
@@ -8,7 +9,7 @@ export interface ForwardedPort {
   readonly files: Pick<GroupFiles, 'take'>;
   /** Whether a message of this device has the file, and is not taken back. */
   isSentHere(file: string): boolean;
-  /** The other open groups of the node that may have it, and whether a message there does. */
+  /** The node's other open groups that may have the file, and whether a message there names it. */
   sources(file: string): readonly { readonly files: Pick<GroupFiles, 'lend'>; readonly isNamed: boolean }[];
   now(): number;
   failed(cause: unknown): void;
@@ -20,7 +21,7 @@ const COMING_MS = 30_000;
 export class ForwardedFiles {
   readonly #port: ForwardedPort;
   readonly #copying = new Map<string, Promise<void>>();
-  /** Files that another group has yet to load, and since when. */
+  /** Files that another group has yet to download, with the time at which the wait began. */
   readonly #awaited = new Map<string, number>();
 
   constructor(port: ForwardedPort) {
@@ -28,8 +29,8 @@ export class ForwardedFiles {
   }
 
   /**
-   * Resolves once the file is copied, or no other group has all of it. Then one loads it, and the copy follows.
-   * Rejects if the copy fails.
+   * Resolves once the file is copied, or no other group has all of it. In that case one downloads it, and the copy
+   * follows. Rejects if the copy fails.
    */
   copy(file: string): Promise<void> {
     if (!this.#port.isSentHere(file)) return Promise.resolve();
@@ -55,9 +56,9 @@ export class ForwardedFiles {
       .finally(() => this.#awaited.delete(file));
   }
 
-  /** @returns whether that group had it */
+  /** @returns whether the source group had the file */
   async #copyFrom(source: Pick<GroupFiles, 'lend'>, file: string, mayLoad: boolean): Promise<boolean> {
-    // If that group closes or stops loading, the next question for the file begins anew.
+    // If the source group closes or stops downloading, the next request for the file starts anew.
     const blob = await source.lend(file, mayLoad).catch(() => undefined);
     if (blob === undefined) return false;
     await this.#port.files.take(blob, () => this.#port.isSentHere(file));

@@ -1,7 +1,7 @@
 /**
- * Small files of a group at friends who are not in it. Each has a shelf of its own there, with one chain that closes
- * after its last part. Its name and its seal come from the key in the attachment, so a new secret of the group changes
- * nothing. Shell.
+ * Uploads a group's small files to keepers, and fetches them from there (docs/protocol/keepers.md). Each file has an
+ * encrypted store of its own, with one chain that is closed after its last part. The store's id and key derive from the
+ * key in the attachment, so a key rotation does not affect them. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -16,14 +16,14 @@ import { FILE_CHAIN, PART_BYTES } from '../keepers/server/wire.ts';
 import type { KeeperStoreState } from '../keepers/server/wire.ts';
 import type { Keeper } from '../group.ts';
 
-/** The latest files of one person, up to so many bytes (our choice: a quarter of what a keeper has for everybody). */
+/** The bytes of a person's latest files that go to a keeper (our choice: a quarter of a keeper's whole quota). */
 const KEPT_BYTES: number = 8 * 2 ** 20;
-/** How many these are at most: after each start we ask whether they are there (our choice). */
+/** The most files of a person at a keeper, each of which is checked after every start (our choice). */
 const MAX_KEPT = 32;
-/** The app hears which files a keeper lacks, of so many that were sent within this time, in ms (both our choice). */
+/** The app learns which files a keeper lacks, among this many that were sent within `RECENT_MS` (both our choice). */
 const MAX_RECENT = 64;
 const RECENT_MS: number = 24 * 60 * 60 * 1000;
-/** The pause after an upload that broke off, in ms. It doubles each time, up to the second value. */
+/** The backoff after an interrupted upload, in ms. It doubles each time, up to `MAX_RETRY_MS`. */
 const RETRY_MS = 1_000;
 const MAX_RETRY_MS: number = 10 * 60 * 1000;
 /** How long a keeper may take for an answer, in ms. */
@@ -34,13 +34,13 @@ const encoder = new TextEncoder();
 
 export interface FileCipher {
   readonly shelf: string;
-  /** The same bytes each time, so somebody else can go on with it. */
+  /** Encrypts a part deterministically, so that another device can resume the upload. */
   seal(part: number, bytes: Uint8Array): Uint8Array;
-  /** @returns `undefined` for garbage */
+  /** Decrypts a part. @returns `undefined` if it fails authentication */
   open(part: number, bytes: Uint8Array): Uint8Array | undefined;
 }
 
-/** The key is for this file at this keeper alone. So no nonce seals two different parts. */
+/** Derives a key for this file at this keeper alone, so no nonce encrypts two different parts. */
 export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCipher {
   const own = primitives().sha256(encoder.encode(`hearsay/1 kept file\0${keeper}${file}${key}`));
   const nonceOf = (part: number): Uint8Array => {
@@ -55,48 +55,48 @@ export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCi
   };
 }
 
-/** A file in a message of our user. */
+/** A file in a message of this device's user. */
 export interface SentFile {
   readonly attachment: Attachment;
   readonly atMs: number;
-  /** This device sent it, and no other one of our user. */
+  /** True if this device sent the file, and not another one of the user. */
   readonly isSentHere: boolean;
 }
 
 export interface KeeperFilesPort {
   readonly links: Pick<KeeperLinks, 'close' | 'follow' | 'put' | 'read' | 'release'>;
   readonly clock: Clock;
-  /** The id of the group's own shelf there. */
+  /** The id of the group's own store at that keeper. */
   storeIdAt(keeper: PeerId): string | undefined;
-  /** Oldest first. */
+  /** The files in the user's messages, oldest first. */
   sent(): readonly SentFile[];
-  /** `undefined` if it is not all here. */
+  /** A file's content. `undefined` if this device does not have all of it. */
   content(file: string): Promise<Uint8Array | undefined>;
-  /** The files of one message that was taken back, which that keeper may still have. Call `done` once it does not. */
+  /** Taken-back files that the keeper may still have. Call `done` once they are deleted there. */
   takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
-  /** The keepers have changed, or what they have. */
+  /** Reports the keepers after a change of the list, or of the files that they have. */
   list(keepers: readonly Keeper[]): void;
 }
 
-/** A file that we upload, or only look for because the app may have to hear that it is missing. */
+/** A file to upload, or only to look for, because the app has to learn if a keeper lacks it. */
 interface Wanted extends SentFile {
   readonly name: string;
   readonly isLatest: boolean;
 }
 
 /**
- * What we know of a file at a keeper. `lacking`: it will not get it. `absent`: this device lacks it, too. `unsure`: it
- * had it, but a later upload may have pushed it out.
+ * The known state of a file at a keeper. `lacking`: the keeper will not get it. `absent`: this device lacks it, too.
+ * `unsure`: the keeper had it, but a later upload may have evicted it.
  */
 type Verdict = 'kept' | 'lacking' | 'absent' | 'unsure';
 
 export class KeeperFiles {
   readonly #port: KeeperFilesPort;
-  /** Friends who keep for the group and answer now, with what they have of everything but files. */
+  /** The group's keepers that are reachable now. Their `hasAll` does not cover files. */
   #keepers: readonly Keeper[] = [];
-  /** By keeper and by {@link Wanted.name}, for as long as both are there. */
+  /** The verdicts by keeper and by {@link Wanted.name}, as long as both are current. */
   #verdicts = new Map<PeerId, Map<string, Verdict>>();
-  /** Keepers that refuse to delete files. We ask again when they next connect, since they may have updated. */
+  /** Keepers that refuse to delete files. They are asked again at their next link, since they may have updated. */
   #refusing: readonly PeerId[] = [];
   #wanted: readonly Wanted[] | undefined;
   #listed = '[]';
@@ -115,13 +115,13 @@ export class KeeperFiles {
     this.#advance();
   }
 
-  /** The messages of our user may have other files than before. */
+  /** Call it when the user's messages may name other files than before. */
   changed(): void {
     this.#wanted = undefined;
     this.#advance();
   }
 
-  /** All of a file is on this device now. */
+  /** Call it when a file is complete on this device, so that it can be uploaded. */
   arrived(file: string): void {
     for (const verdicts of this.#verdicts.values())
       for (const [name, verdict] of verdicts) if (verdict === 'absent' && name.startsWith(file)) verdicts.delete(name);
@@ -133,7 +133,7 @@ export class KeeperFiles {
     this.#cancelAgain?.();
   }
 
-  /** Looks for a file at all keepers. @param attachments those that name it: each key has a shelf of its own */
+  /** Fetches a file from any keeper. @param attachments all that name the file, since each key has its own store */
   async find(attachments: readonly Attachment[]): Promise<Uint8Array | undefined> {
     const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
     for (const attachment of [...small.values()].slice(-MAX_KEPT).reverse())
@@ -144,7 +144,7 @@ export class KeeperFiles {
     return undefined;
   }
 
-  /** Oldest first, since a full keeper drops what came first. */
+  /** The files to upload or check, oldest first, since a full keeper evicts the earliest upload. */
   get #files(): readonly Wanted[] {
     if (this.#wanted !== undefined) return this.#wanted;
     const sent = new Map<string, SentFile>();
@@ -191,8 +191,8 @@ export class KeeperFiles {
   }
 
   /**
-   * The next thing to do at a keeper: deletions, then uploads, then second looks.
-   * @returns a function that resolves with whether it succeeded
+   * The next job at a keeper: deletions first, then uploads, then checks of `unsure` files.
+   * @returns a function that runs the job, and resolves with whether it succeeded
    */
   #job(keeper: PeerId): (() => Promise<boolean>) | undefined {
     const verdicts = this.#verdicts.get(keeper)!;
@@ -210,14 +210,14 @@ export class KeeperFiles {
         this.#port.links.release(keeper, fileCipherFor(keeper, attachment).shelf, done),
       );
       if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
-      // `not-yours`: the device that put it there does the same.
+      // After `not-yours`, the device that uploaded the file deletes it.
       if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
     }
     takenBack.done();
     return true;
   }
 
-  /** Settles one file after the other. A keeper at which that fails waits for the next round. */
+  /** Runs the jobs one at a time. A keeper at which one fails waits for the retry. */
   async #runJobs(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -238,7 +238,7 @@ export class KeeperFiles {
     this.#retries += 1;
   }
 
-  /** @returns whether there is a verdict now */
+  /** Checks a file at a keeper, and uploads it if it should be there. @returns whether there is a verdict now */
   async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
     const verdicts = this.#verdicts.get(keeper)!;
     if (attachment.size > KEPT_BYTES) {
@@ -251,7 +251,7 @@ export class KeeperFiles {
     const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
     const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
     if (isWhole && !state.isClosed) this.#port.links.close(keeper, shelf);
-    // A file that was pushed out is not put again: it would push out another one.
+    // An evicted file is not uploaded again, since it would evict another one.
     const mayPut = isLatest && !isWhole && !state.isClosed && !isCut && !verdicts.has(name);
     const verdict = mayPut ? await this.#put(keeper, attachment, state) : isWhole ? 'kept' : 'lacking';
     if (mayPut && verdict !== 'absent')
@@ -260,7 +260,7 @@ export class KeeperFiles {
     return verdict !== undefined;
   }
 
-  /** Goes on where it stopped. @returns `undefined` if it is worth another try */
+  /** Uploads a file, and resumes after the parts that are there. @returns `undefined` if it is worth another try */
   async #put(keeper: PeerId, attachment: Attachment, state: KeeperStoreState): Promise<Verdict | undefined> {
     const { shelf, seal } = fileCipherFor(keeper, attachment);
     const content = await this.#port.content(attachment.file).catch(() => undefined);
@@ -274,14 +274,14 @@ export class KeeperFiles {
       const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
-      // After `closed` or `behind`, the state of the shelf tells the rest.
+      // After `closed` or `behind`, the retry reads the store's state to find out more.
       if (refused !== undefined) return undefined;
       after = hashOfItem(item);
     }
     return 'unsure';
   }
 
-  /** @returns `undefined` if the keeper does not have all of it */
+  /** Downloads a file. @returns `undefined` if the keeper does not have all of it */
   async #get(keeper: PeerId, attachment: Attachment): Promise<Uint8Array | undefined> {
     const { shelf, open } = fileCipherFor(keeper, attachment);
     const parts: Uint8Array[] = [];
@@ -318,7 +318,11 @@ export class KeeperFiles {
     });
   }
 
-  /** Asks, and takes the first answer. @param begin returns what ends the question @param late stands for no answer */
+  /**
+   * Sends a request, and resolves with its first answer.
+   * @param late the result after a timeout
+   * @param begin sends the request, and returns a function that cancels it
+   */
   async #withTimeout<T>(late: T, begin: (done: (answer: T) => void) => () => void): Promise<T> {
     let ends: readonly (() => void)[] = [];
     const answer = await new Promise<T>((resolve) => {

@@ -1,4 +1,7 @@
-/** Connects the files of a group with its messages and its keepers. Shell. */
+/**
+ * Connects the files of a group with its messages and its keepers: it prefetches, forwards, uploads and deletes them as
+ * messages come and go. docs/protocol/files.md specifies attachments. I/O adapter.
+ */
 import { filter } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
@@ -22,11 +25,11 @@ import type { GroupProtocol } from '../protocol.ts';
 import { ERASED_FILES } from '../core/saved-group.ts';
 import { TakenBackFiles } from './taken-back-files.ts';
 
-/** No document can have this name. */
+/** The key of the files among a group's companions. No document can have this name. */
 const COMPANION = '\0files';
-/** When to look for files that an earlier run failed to delete, in ms after the start (our choice: out of its way). */
+/** The delay of the search for files that an earlier run failed to delete, in ms (our choice: after the start-up). */
 const LEFTOVERS_MS = 1_000;
-/** Files of our messages with `ephemeral: true` that members can still get from other groups (our choice). */
+/** The most files of this device's ephemeral messages that members can still get from other groups (our choice). */
 const MAX_EPHEMERAL_FILES = 64;
 
 /** The open groups of each node. */
@@ -48,7 +51,7 @@ interface Host {
 
 export class MessageFiles extends GroupFiles {
   readonly #index = new FileIndex((id) => this.#group.shell?.savedValue(ERASED_FILES + id));
-  /** Made with the first news of keepers, which comes after their code has loaded. */
+  /** Created with the first `keepers` update, which comes after the keepers' code has loaded. */
   #keeperFiles: KeeperFiles | undefined;
   readonly #keeperFilesPort: KeeperFilesPort;
   readonly #takenBack: TakenBackFiles;
@@ -56,15 +59,15 @@ export class MessageFiles extends GroupFiles {
   readonly #group: Host;
   readonly #our: PeerId;
   readonly #clock: HandlePort['clock'];
-  /** This group, and the others of its node. */
+  /** The files of this group, and of the node's other open groups. */
   readonly #all: Set<MessageFiles>;
   readonly #ephemeralFiles = new Set<string>();
   #online: readonly PeerId[] = [];
   #cancelLeftovers: (() => void) | undefined;
 
   /**
-   * Call it before the group has messages: only those that come from now on are new.
-   * @param listKeepers gets the keepers after each change, with what they have of our files
+   * Construct it before the group has messages: only those that arrive from now on count as new.
+   * @param listKeepers gets the keepers after each change, with the state of this user's files there
    */
   constructor(
     group: Host,
@@ -138,7 +141,7 @@ export class MessageFiles extends GroupFiles {
       core.save(values);
       if (isErasure) core.purge();
     };
-    // Without its note, the next start does the same work again.
+    // If the note is not saved, the next start only repeats the work.
     this.#group.command(save).catch(() => undefined);
   }
 
@@ -164,8 +167,8 @@ export class MessageFiles extends GroupFiles {
   }
 
   /**
-   * Call it with all news of the group, before the app gets them.
-   * @param isNew not for the history that a newcomer gets
+   * Call it with each update of the group, before the app gets it.
+   * @param isNew false for the history that a newcomer gets
    */
   onUpdate(update: GroupUpdate, isNew: boolean = true): void {
     if (update.type === 'keepers') {
@@ -187,7 +190,7 @@ export class MessageFiles extends GroupFiles {
       });
   }
 
-  /** Edits are not in `messages$`. Their files spread all the same. */
+  /** Spreads the files of an edit, which `messages$` does not emit. */
   #onEdit(entry: Entry, isNew: boolean): void {
     const { author, changes, data } = entry;
     const [first] = changes === undefined ? [] : attachmentsIn(data);
@@ -204,8 +207,8 @@ export class MessageFiles extends GroupFiles {
   }
 
   /**
-   * Sends a message. Resolves when the group has its own copy of each file in it that another open group has here, so
-   * that the original may go.
+   * Sends a message. Resolves once this group has its own copy of each attached file that another open group has on
+   * this device, so that the original may be deleted.
    * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED` if one of the groups closes first, or
    *   `HEARSAY_BAD_DATA` if the original is deleted or taken back first
    */
@@ -227,7 +230,7 @@ export class MessageFiles extends GroupFiles {
     }
   }
 
-  /** @throws HearsayError `HEARSAY_BAD_DATA` if a take-back has deleted a file in it, so that nobody could load it */
+  /** @throws HearsayError `HEARSAY_BAD_DATA` if a take-back has deleted a file in `data`, so no member could load it */
   expectSendable(data: unknown): void {
     const all = [...this.#all];
     const gone = attachmentsIn(data).find(

@@ -1,10 +1,11 @@
 /**
- * Decides which files go with a message that was taken back: those that no other message and no document names. It
- * follows from the stored messages, so it survives a crash. A saved note for each message says that its files are gone
- * from this device, and from which keepers. Without it, each start would delete what our user has attached again.
+ * Garbage collection for the files of messages that were taken back: a file goes if no other message and no document
+ * names it. That follows from the stored messages, so it survives a crash. A saved note for each message records where
+ * its files are deleted: on this device, and at which keepers. Without it, each start would delete a file that the user
+ * has attached again.
  *
- * An erased message no longer names its files. The core saves their hashes and keys apart, and `forgetSettled` deletes
- * those once nothing needs them. The files that `discarded-files.ts` lists go in the same way.
+ * An erased message no longer names its files. The core saves their hashes and keys separately, and `forgetSettled`
+ * deletes those once nothing needs them. The files that `discarded-files.ts` lists go in the same way.
  */
 import type { Attachment } from '../files/attachment.ts';
 import type { Erasure } from '../files/group-files.ts';
@@ -13,34 +14,34 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
 import { DISCARDED_FILES, ERASED_FILES } from '../core/saved-group.ts';
 
-/** The keys of the notes begin like this, and go on with the id of the message. */
+/** The key prefix of the notes. The id of the message follows it. */
 const ERASED = 'erased/';
-/** In a note, beside the ids of keepers. */
+/** Stands for this device in a note, whose other locations are ids of keepers. */
 const HERE = 'here';
-/** Places in one note: this device, and all keepers that a group can ask. */
+/** The most locations in one note: this device, and all keepers that a group can ask. */
 const MAX_LOCATIONS = 32;
-/** The key of the starts of the keys of attachments that were taken back. They outlast their messages. */
+/** The saved list of taken-back attachments, each by a prefix of its `key`. The list outlasts their messages. */
 const SPENT = 'spent';
-/** How many of them we keep, and how many characters of each (our choice). */
+/** The length of the {@link SPENT} list, and the characters of each prefix in it (our choice). */
 const MAX_SPENT = 256;
 const SPENT_CHARACTERS = 8;
-/** The key of the keepers to which this device may have uploaded files. */
+/** The key of the saved list of keepers to which this device may have uploaded files. */
 const KEEPERS = 'file-keepers';
 
 export interface TakenBackPort {
   readonly our: PeerId;
-  /** False if the node has no place for files. */
+  /** False if the node has no directory for files. */
   readonly hasFolder: boolean;
-  /** The values of the app and of its documents. */
+  /** The saved values of the app and of its documents, with this key prefix. */
   saved(prefix: string): Readonly<Record<string, unknown>>;
-  /** @param isErasure the deleted values have to leave the store's files, too */
+  /** @param isErasure true if deleted values must also be purged from the database's files */
   save(values: Readonly<Record<string, unknown>>, isErasure?: boolean): void;
 }
 
 export class TakenBackFiles {
   readonly #index: FileIndex;
   readonly #port: TakenBackPort;
-  /** By message: the places where its files are gone. Read at the first use. */
+  /** For each message, the locations where its files are deleted. It is read at the first use. */
   #notes: Map<string, readonly string[]> | undefined;
   #spentKeys: readonly string[] | undefined;
   #keeperIds: readonly PeerId[] | undefined;
@@ -51,14 +52,14 @@ export class TakenBackFiles {
     this.#port = port;
   }
 
-  /** The index has changed. */
+  /** Call it when the file index has changed. */
   changed(): void {
     this.#messages = undefined;
   }
 
   /**
    * Whether the attachment was in a message that was taken back, and nothing else names its file. Once that message is
-   * erased or no longer stored, this holds only for the latest ones.
+   * erased or no longer stored, only the latest such attachments are recognised.
    */
   had({ file, key }: Attachment): boolean {
     if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
@@ -94,7 +95,7 @@ export class TakenBackFiles {
     return { files: [...files.values()], done };
   }
 
-  /** The next files of our user to delete at a keeper. Call `done` once they are. */
+  /** The next files of this user to delete at a keeper. Call `done` once they are deleted. */
   nextAt(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined {
     const messages = this.#lacking(keeper);
     if (messages.length === 0) return undefined;
@@ -103,7 +104,7 @@ export class TakenBackFiles {
     return { attachments: ours.map(({ attachment }) => attachment), done: () => this.#note(ids, keeper) };
   }
 
-  /** These friends keep for the group now, so they may get our files. */
+  /** Records the group's current keepers, which may get this user's files. */
   keptAt(keepers: readonly PeerId[]): void {
     if (!this.#port.hasFolder || keepers.every((keeper) => this.#keepers.includes(keeper))) return;
     this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_LOCATIONS);
@@ -123,7 +124,7 @@ export class TakenBackFiles {
     if (!hasFolder) this.#delete(Object.keys(this.#port.saved(DISCARDED_FILES)));
   }
 
-  /** Deletes saved values, also from the store's files. @param more to save in the same commit */
+  /** Deletes saved values, and purges them from the database's files. @param more values to save in the same commit */
   #delete(keys: readonly string[], more: object = {}): void {
     if (keys.length > 0) this.#port.save({ ...more, ...Object.fromEntries(keys.map((key) => [key, undefined])) }, true);
   }
@@ -149,12 +150,15 @@ export class TakenBackFiles {
     ));
   }
 
-  /** The messages whose files may still be at that place. */
+  /** The taken-back messages whose files may still be at this location. */
   #lacking(location: string): readonly (readonly [id: string, files: readonly string[]])[] {
     return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(location) !== true);
   }
 
-  /** Also drops the notes of messages that are no longer stored. */
+  /**
+   * Notes that the messages' files are deleted at a location, and drops the notes of messages that are no longer
+   * stored.
+   */
   #note(ids: readonly string[], location: string, more: object = {}): void {
     if (ids.length === 0) return;
     const noted = this.#noted;
@@ -189,8 +193,8 @@ const HASH_DIGITS = 64;
 const DASH = '-'.charCodeAt(0);
 
 /**
- * The hashes of the files that saved documents may name. Yjs writes the name of a file as it is, so a search for the
- * dash between hash and size finds them all without opening a document. What it finds in excess does no harm.
+ * The hashes of the files that saved documents may name. Yjs writes a file's name verbatim, so a search for the dash
+ * between hash and size finds them all without opening a document. A false positive only retains a file.
  */
 function filesIn(values: readonly unknown[]): ReadonlySet<string> {
   const hashes = new Set<string>();

@@ -1,14 +1,14 @@
 /**
- * Runs the commands that an app gives in one go, such as a loop of `send`, as one event and one commit. Shell. Each
- * still has its own outcome: if the event fails before its commit, they run again one by one.
+ * Group commit for an app's commands: those of one microtask, such as a loop of `send`, run as one event and one
+ * commit. Each still has its own result: if the event fails before its commit, they run again one by one. I/O adapter.
  */
 import type { GroupCore } from './group-core.ts';
 
-/** Commands in one event (our choice: four blocks of messages, and 50 ms of signing). */
+/** The most commands in one event (our choice: four blocks of messages, and 50 ms of signing). */
 const MAX_BATCH = 1_024;
 
 type Run = (core: GroupCore) => void;
-/** Calls back once an event is on disk, or says why it is not. */
+/** Called without arguments once an event is on disk, or with the reason why it was refused or failed. */
 export type CommitCallback = (refused?: string, error?: Error) => void;
 
 export interface BatchedCommandsPort {
@@ -25,14 +25,14 @@ export class BatchedCommands {
     this.#port = port;
   }
 
-  /** @param run may run twice. Only the last time counts */
+  /** Queues a command for the next batch. @param run may run twice, and only its last run counts */
   add(run: Run, answer: CommitCallback): void {
     const count = this.#waiting.push({ run, answer });
     if (count === 1) queueMicrotask(() => this.flush());
     else if (count === MAX_BATCH) this.flush();
   }
 
-  /** Call it ahead of every other event, so that events keep the order of their calls. */
+  /** Runs the queued commands. Call it ahead of every other event, so that events keep the order of their calls. */
   flush(): void {
     const all = this.#waiting;
     if (all.length === 0) return;

@@ -7,16 +7,16 @@ import { authorOf, preverify } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 
 export interface BroadcastsPort {
-  /** The prefixes of signed messages, and of ephemeral ones. */
+  /** The signature contexts (domain-separation prefixes) of stored messages, and of ephemeral ones. */
   readonly contexts: readonly Uint8Array[];
   readonly ephemeralContexts: readonly Uint8Array[];
   readonly ring: Keyring;
   readonly members: MembershipLog;
-  /** The messages with valid signatures among these. */
+  /** Decodes the list, and returns the messages whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   /** Stores a message with a valid signature. */
   take(entry: Entry): void;
-  /** Reads a decrypted ephemeral message. @returns whether it may be relayed */
+  /** Handles a decrypted ephemeral message. @returns whether it may be forwarded */
   ephemeral(bytes: Uint8Array, from: PeerId | undefined): boolean;
 }
 
@@ -37,14 +37,18 @@ export class Broadcasts {
     await preverify(context!, bytes);
   }
 
-  /** @param from the neighbour whose link brought it @returns whether it may be relayed */
+  /**
+   * Decrypts, verifies and applies one broadcast.
+   * @param from the neighbour whose link delivered it
+   * @returns whether it may be forwarded
+   */
   receive(mark: GossipMark, sealed: Uint8Array, from?: PeerId): boolean {
     const bytes = this.#open(mark, sealed);
     if (bytes === undefined) return false;
     return mark === 'said' ? this.#take(this.#port.read([bytes])[0]) : this.#port.ephemeral(bytes, from);
   }
 
-  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be relayed */
+  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be forwarded */
   receiveBatch(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
     const opened = run.map((sealed) => sealed && this.#open('said', sealed));
     const list = opened.filter((bytes) => bytes !== undefined);
@@ -54,7 +58,7 @@ export class Broadcasts {
 
   #open(mark: GossipMark, sealed: Uint8Array): Uint8Array | undefined {
     const bytes = this.#port.ring.open(mark, sealed);
-    // Perhaps there is a new key, and we will get it soon.
+    // The group key may have rotated. Once the new key is here, anti-entropy recovers the message.
     this.isBehind ||= bytes === undefined;
     return bytes;
   }
@@ -62,7 +66,7 @@ export class Broadcasts {
   #take(entry: Entry | undefined): boolean {
     if (entry === undefined) return false;
     const author = this.#port.members.members.get(entry.author);
-    // We know new members soon, and then a neighbour can give it.
+    // The author may be a new member. Once its grant is here, anti-entropy recovers the message.
     if (author === undefined) return (this.isBehind = true);
     this.#port.take(entry);
     return entry.number <= author.upTo;

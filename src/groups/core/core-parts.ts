@@ -1,6 +1,6 @@
 /**
- * Builds the parts of a group's core from its saved values, and connects them. `Neighbours`, `Author` and `SharedData`
- * get this object as their port, and each declares how little of it it uses.
+ * Builds the parts of a group's core from its saved values, and connects them. `Neighbours`, `LocalAuthor` and
+ * `SharedData` get this object as their port, and each declares the subset that it uses.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -37,20 +37,20 @@ import { SharedData } from '../sync/shared-data.ts';
 import type { Replica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { ANNOUNCED_KEEPERS, AnnouncedKeepers } from '../keepers/client/announced-keepers.ts';
 
-/** Room for everything around a sealed message in a rumor. */
+/** Bytes of a rumor that are reserved for the framing around an encrypted message. */
 const OVERHEAD_BYTES = 64;
 
-/** What a core has to know about its device. */
+/** The identity, storage and limits of the device on which a core runs. */
 export interface OwnDevice {
   readonly our: PeerId;
-  /** What is saved now. */
+  /** A live view of the group's saved values. */
   readonly saved: SavedValues;
   readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxSavedBytes'>;
   /** Signs with the key of the device. */
   readonly sign: (message: Uint8Array) => Uint8Array;
 }
 
-/** The members that the ports of several parts have in common. */
+/** The properties that the ports of several parts have in common. */
 interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
   now(): number;
   outcome(): EventOutcome;
@@ -58,7 +58,7 @@ interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | '
 
 /** Signs and verifies one kind of payload. */
 interface Signer {
-  /** The prefixes of what members sign: this version's, and that from before a move. */
+  /** The signature contexts: that of this protocol version first, and then those from before an upgrade. */
   readonly contexts: readonly Uint8Array[];
   readonly sign: (body: unknown) => Uint8Array;
   readonly isGenuine: (bytes: Uint8Array) => boolean;
@@ -81,7 +81,7 @@ export class CoreParts {
   readonly sync: AntiEntropy;
   readonly packets: Packets;
   readonly keepers: GroupKeepers;
-  /** The log as a replica. A device without room for messages offers it to nobody. */
+  /** The message log as a replica. A device that is too full for messages registers it with no neighbour or keeper. */
   readonly messages: Replica;
   readonly forks: Forks;
   readonly broadcasts: Broadcasts;
@@ -160,7 +160,7 @@ export class CoreParts {
     this.#addReplicas(take);
     this.author = new LocalAuthor(this, originalProtocolOf(credentials).ordersByTime, profile.past);
     this.ephemeral = this.#makeEphemeral(common);
-    // From now on, neighbours only have to learn of changes.
+    // Records the current summaries as the baseline, so that neighbours are sent only later changes.
     sync.changed();
     this.membership = this.#makeMembership(common, profile, newSecret);
   }
@@ -229,7 +229,7 @@ export class CoreParts {
       maxRumorBytes: this.maxRumorBytes,
       give: (to, message) => this.packets.add(to, message, false),
       learn: (statements) => {
-        // `Now` knows only the signatures of ephemeral messages, which differ from those of statements since v3.
+        // `EphemeralMessages` verifies only its own signature context, which differs from that of statements since v3.
         if (this.membership.merge(statements.filter(this.#signer('statement').isGenuine))) this.sync.changed();
       },
     };

@@ -3,7 +3,7 @@ import type { GroupUpdate } from './updates.ts';
 import type { EventOutcome } from './event-outcome.ts';
 
 export class CurrentEvent {
-  /** The wall clock when the event began. */
+  /** The wall clock when the event began, in ms since 1970. */
   nowMs: number;
   /** Set by {@link begin}, and left in place until the next event begins. */
   outcome!: EventOutcome;
@@ -17,7 +17,7 @@ export class CurrentEvent {
     this.outcome = { refused: undefined, saves: [], updates: [], published: [], unicasts: [], keeperRequests: [] };
   }
 
-  /** @param value `undefined` deletes the key */
+  /** Writes a value in the event's commit. @param value `undefined` deletes the key */
   save(key: string, value: unknown): void {
     this.outcome.saves.push([key, value]);
   }
@@ -27,7 +27,7 @@ export class CurrentEvent {
     this.outcome.refused ??= reason;
   }
 
-  /** Tells the app, once the event is on disk. */
+  /** Queues an update for the group's handle, which gets it once the event is on disk. */
   notify(update: GroupUpdate): void {
     this.outcome.updates.push(update);
   }

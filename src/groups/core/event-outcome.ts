@@ -1,25 +1,27 @@
-/** What follows from one event in a group. */
+/** The effects of one event in a group's core, which `group-shell.ts` performs. */
 import type { PeerId } from '../../base/ids.ts';
 import type { KeeperRequest } from '../keepers/client/group-keepers.ts';
 import type { GroupUpdate } from './updates.ts';
 
-/** Marks of what members publish: messages, and what only matters now. */
+/** The marks of a group's broadcasts: `said` for a stored message, and `now` for an ephemeral one. */
 export type GossipMark = 'said' | 'now';
 
-/** First, the values go to disk, and then all else leaves. */
+/** The effects of an event. The shell commits `saves` first, and performs all others only once those are on disk. */
 export interface EventOutcome {
-  /** Why nothing of it happens. */
+  /** The reason why the event was refused. If it is set, the shell performs none of the effects. */
   refused: string | undefined;
-  /** `undefined` deletes a value. */
+  /** The writes of the event's commit. `undefined` deletes a key. */
   readonly saves: (readonly [key: string, value: unknown])[];
   /** The saves drop content that was taken back, or the whole group, so the store has to purge its files. */
   isErasure?: boolean;
-  /** For the app. */
+  /** Updates for the group's handle, and through it for the app. */
   readonly updates: GroupUpdate[];
-  /** For everybody who is online. A routine heartbeat needs no relays if all members are neighbours. */
+  /** Broadcasts to all online members. A routine heartbeat is not forwarded if all members are neighbours. */
   readonly published: (readonly [mark: GossipMark, sealed: Uint8Array, isRoutine?: boolean])[];
-  /** For one neighbour. If `isGift`, call {@link GroupCore.delivered} once it is there. */
+  /**
+   * Sync packets for single neighbours. If `hasDelta`, call {@link GroupCore.delivered} once the packet has arrived.
+   */
   readonly unicasts: { readonly to: PeerId; readonly sealed: Uint8Array; readonly hasDelta: boolean }[];
-  /** For friends who are not in the group. */
+  /** Requests to keepers, and to the stores that members have at each other. */
   readonly keeperRequests: KeeperRequest[];
 }

@@ -1,7 +1,7 @@
 /**
- * One member's copy of a group. It runs one event at a time, hands it to the part that it concerns (`core-parts.ts`),
- * and returns what to save, to publish and to tell the app. Synchronous. All of it comes from the saved values, so an
- * event that fails loses only itself.
+ * The state machine of one member's copy of a group (docs/protocol/groups.md). It runs one event at a time, hands it to
+ * the part that it concerns (`core-parts.ts`), and returns the effects: writes, broadcasts and updates for the app. It
+ * is synchronous, and can be rebuilt from the saved values, so a failed event loses only its own changes.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { APP_HOLES } from '../messages/app-entries.ts';
@@ -27,14 +27,14 @@ import { APP_VALUES } from './saved-group.ts';
 import { SHARED } from '../sync/shared-data.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
-/** How often we look whether shared data have changed, in ms (our choice: a little less than between ticks). */
+/** The interval at which shared data are polled for changes, in ms (our choice: a little less than one tick). */
 const POLL_INTERVAL_MS = 4_000;
-/** Where our places at keepers begin, which each group has anew. */
+/** The prefix of the saved state about keepers, such as cursors. It holds for one topic, so `adopt` skips it. */
 const KEEPERS = 'keeper';
 
 export class GroupCore {
   readonly protocol: GroupProtocol;
-  /** The membership log, for questions. Change it through {@link membership}. */
+  /** The membership log, for queries. Change it through {@link membership}. */
   readonly members: MembershipLog;
   readonly membership: GroupMembers;
   readonly keepers: GroupKeepers;
@@ -68,7 +68,7 @@ export class GroupCore {
     this.roles?.review();
     if (this.membership.isIn) forks.act();
     neighbours.admit();
-    // Nothing of a refused event leaves.
+    // A refused event has no effects, so its sync state must not count as reported.
     if (event.outcome.refused === undefined) neighbours.report();
     kept.flush();
     this.roles?.voids.filter(event.outcome.updates);
@@ -76,18 +76,21 @@ export class GroupCore {
     return event.outcome;
   }
 
-  /** Call it every few seconds. @param maySign `false` in a topic that this device has left by an upgrade */
+  /**
+   * Runs the periodic work. Call it every few seconds.
+   * @param maySign `false` in a topic that this device has left by an upgrade
+   */
   tick(maySign: boolean = true): void {
     const { event, ring, kept, shared, neighbours, sync, ephemeral } = this.#parts;
     const { nowMs } = event;
-    // Ahead of the keepers' tick, which encrypts.
+    // A stale key must rotate before the keepers' tick encrypts anything with it.
     if (maySign) this.membership.rotateIfStale();
     neighbours.catchUp(ephemeral.heartbeats.tick());
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
     neighbours.tick();
-    // Changes of shared data that went to those who were online may have missed somebody. Whoever opens a hundred
-    // documents calls this as often, and each look costs as much as all of them.
+    // A broadcast change of shared data may have missed a member. An app that opens a hundred documents ticks a hundred
+    // times, and each poll summarises all of them, so polls are rate-limited.
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
       this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();
@@ -111,7 +114,7 @@ export class GroupCore {
     return this.#parts.event.outcome.saves.length > 0 || this.#parts.kept.blocks.hasUnsaved;
   }
 
-  /** Everything that the app has to know at its start. */
+  /** The complete state that a group's handle needs at its start. */
   get snapshot(): GroupUpdate {
     const { log, kept, neighbours } = this.#parts;
     return {
@@ -168,7 +171,7 @@ export class GroupCore {
     return this.broadcasts.receive(mark, sealed, from);
   }
 
-  // This device's messages: see `author.ts`.
+  // This device's messages: see `local-author.ts`.
 
   get past(): PastMembership {
     return this.#parts.author.past;
@@ -248,24 +251,26 @@ export class GroupCore {
     for (const [key, value] of Object.entries(values)) this.#parts.event.save(APP_VALUES + key, value);
   }
 
-  /** Makes the values that this event or an earlier one has deleted leave the store's files, too. */
+  /** Requests a purge: values that this event or an earlier one has deleted also leave the database's files. */
   purge(): void {
     this.#parts.event.outcome.isErasure = true;
   }
 
-  /** Deletes all saved values, or those whose keys begin like this, and what others keep here for the group. */
+  /**
+   * Deletes the saved values with this key prefix, by default all, and the store that this device hosts for members.
+   */
   wipe(prefix: string = ''): void {
     const { saved, event } = this.#parts;
     for (const key of saved.keys()) if (key.startsWith(prefix)) event.save(key, undefined);
     this.keepers.wipe();
   }
 
-  /** Saves everything that this group had on disk before it moved here. */
+  /** Copies the values that the group had saved in its earlier topic, before an upgrade. */
   adopt(saved: ReadonlyMap<string, unknown>): void {
     for (const [key, value] of saved) if (!key.startsWith(KEEPERS)) this.#parts.event.save(key, value);
   }
 
-  /** Merges what members said meanwhile where the group was before. */
+  /** Merges statements and messages that members have signed in the group's earlier topic, after an upgrade. */
   bring(statements: readonly Uint8Array[], messages: readonly Entry[]): void {
     const { log, kept, sync } = this.#parts;
     const isChanged = statements.length > 0 && this.membership.merge(statements);
@@ -274,7 +279,7 @@ export class GroupCore {
     if (isChanged || added.length > 0) sync.changed();
   }
 
-  /** How much it stores now. */
+  /** The limits on stored messages that are in force. {@link makeRoom} lowers them. */
   get retention(): Retention {
     return this.#parts.kept.retention;
   }
@@ -292,8 +297,8 @@ export class GroupCore {
   }
 
   /**
-   * This device has no room for the messages of others. So it stores fewer from now on, and the newest stay. If there
-   * is nearly nothing to drop, it only shows what comes while it runs.
+   * Lowers the retention after messages of others did not fit, so that only the newest stay. If there is nearly nothing
+   * to drop, this device stops storing messages of others, and only shows those that arrive while it runs.
    */
   makeRoom(): void {
     this.setRetention(this.#parts.kept.shrink());

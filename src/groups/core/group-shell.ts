@@ -1,4 +1,7 @@
-/** A group that runs: connects its core with its topic, with keepers, with the disk and with the app. Shell. */
+/**
+ * Connects a group's core to its topic, its keepers, the disk and the app. Each input becomes one event of the core,
+ * whose effects are performed after its commit. I/O adapter.
+ */
 import { isCodeLocal } from '#platform';
 import { defer, merge, of, Subject, takeWhile } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -32,11 +35,11 @@ import { ReceiptSender } from '../messages/receipt-sender.ts';
 import { APP_VALUES } from './saved-group.ts';
 import { loadSchemaCode } from '../api/schema-loader.ts';
 
-/** The mark of what neighbours tell each other. */
+/** The mark of anti-entropy packets between neighbours. */
 const SYNC = 'sync';
-/** The same for questions about files. */
+/** The mark of requests for a range of a file. */
 export const FILE = 'file';
-/** Followed by the name of an app in the group: the name of its agent on this device. */
+/** The key prefix under which each app of the group, by its name, saves the name of its agent on this device. */
 export const APP_AGENTS = 'agents/';
 /** The pause after the keepers' code failed to load, in ms (our choice). */
 const LOAD_RETRY_MS = 60_000;
@@ -45,13 +48,13 @@ export interface GroupShellPort {
   readonly our: PeerId;
   readonly clock: Clock;
   readonly limits: NodeLimits;
-  /** Makes the secrets of groups. */
+  /** Draws a random secret for a key rotation. */
   readonly newSecret: () => Uint8Array;
   readonly keepers: KeeperLinks;
   readonly memberStores: MemberStores;
   /** Signs with the key of the device. */
   readonly sign: (message: Uint8Array) => Uint8Array;
-  /** Opens a topic, with what is saved under its name. */
+  /** Opens a topic, together with the values that are saved under its name. */
   open(name: string, begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents): Promise<Broadcast>;
   close(name: string): Promise<void>;
   /** Deletes the saved values and timers of an agent that does not run. */
@@ -59,7 +62,8 @@ export interface GroupShellPort {
 }
 
 /**
- * @param saved the group as we saved it
+ * Starts a group from its saved values, and opens its topic.
+ * @param saved the group's record on this device
  * @param isOwn whether a device is linked to this one
  */
 export async function runGroup(
@@ -72,7 +76,7 @@ export async function runGroup(
     person: saved.person ?? port.our,
     isOwn,
     past: saved.past,
-    // Our user may take another one at any time.
+    // A getter, because the user may change the display name at any time.
     get name() {
       return port.name;
     },
@@ -87,13 +91,13 @@ export async function runGroup(
 
 export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   topic!: Broadcast;
-  /** Of the topic. */
+  /** The name of the group's topic. */
   readonly name: string;
-  /** Gets each new neighbour, once the group has moved to another topic. */
+  /** Called with each new neighbour. It is set once the group has been upgraded, and runs in another topic. */
   onMet: ((peer: PeerId) => void) | undefined;
-  /** The topic of the protocol version that this group had before, as long as somebody may only be there. */
+  /** The shell of the previous protocol version's topic. It runs as long as a member may be reachable only there. */
   earlier: GroupShell | undefined;
-  /** Members may ask for them. */
+  /** The group's files, which serve the chunk requests of members. */
   files: Pick<GroupFiles, 'asked'> | undefined;
   readonly #port: GroupShellPort;
   readonly #credentials: GroupCredentials;
@@ -104,7 +108,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   readonly #updates = new Subject<GroupUpdate>();
   readonly #keepers: KeeperAdapter;
   #stopFindingKeepers: () => void = () => undefined;
-  /** When we last began to load the keepers' code. */
+  /** When the last attempt to load the keepers' code began, in ms. */
   #loadedAtMs = -Infinity;
   readonly #receipts: ReceiptSender;
   readonly #batched = new BatchedCommands({
@@ -141,12 +145,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   begin(values: DurableValues): this {
     this.#values = values;
     this.#core = this.#makeCore(this.#retention);
-    // Members may have left shared data with this device.
+    // Members may have left shared data in the store that this device hosts, and the keepers' code reads it.
     if (values.saved.size > 0) this.#loadKeepers();
     return this;
   }
 
-  /** Friends who are not in the group may keep for it. */
+  /** Starts to follow the user's friends, who may be keepers for the group, and this device's mailboxes at keepers. */
   findKeepers(): void {
     const { keepers } = this.#port;
     const ends = [
@@ -171,7 +175,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     });
   }
 
-  /** A letter waited at a keeper. */
+  /** Tries to decrypt a mailbox item for this group. @param took called once the item's content is on disk */
   #openMailboxItem(item: Uint8Array, took: () => void): boolean {
     let isOurs = false;
     this.#runEvent(
@@ -187,11 +191,11 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#runEvent((core) => core.keepers.befriend(this.#port.keepers.friends));
   }
 
-  // For the app.
+  // Calls from the group's handle.
 
   /**
-   * Does something in one commit. Resolves once that is on disk.
-   * @param isBatched lets it wait for a microtask, and share an event with others. Then `run` may run twice
+   * Runs a command as one event and one commit. Resolves once the commit is on disk.
+   * @param isBatched lets the command wait for a microtask, and share an event with others. Then `run` may run twice
    * @throws HearsayError `HEARSAY_REFUSED`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`,
    *   `HEARSAY_STORE_FAILED`
    */
@@ -208,7 +212,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     await Promise.all([this.earlier?.command(run), this.earlier?.commandEarlier(run)]);
   }
 
-  /** Call it every few seconds. */
+  /** Ticks the cores in the topics of earlier protocol versions. Call it every few seconds. */
   tickEarlier(): void {
     this.commandEarlier((core) => core.tick(!core.protocol.isUpgradable)).catch(() => undefined);
   }
@@ -221,7 +225,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     });
   }
 
-  /** This device. */
+  /** The id of this device. */
   get our(): PeerId {
     return this.#port.our;
   }
@@ -230,12 +234,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#port.limits;
   }
 
-  /** Which rules the group has. */
+  /** The version of the group protocol. */
   get rules(): number {
     return versionOf(this.#credentials);
   }
 
-  /** The signed statements about the members. */
+  /** The signed membership statements that are saved. */
   get statements(): readonly Uint8Array[] {
     return (this.#values.saved.get('roll') as readonly Uint8Array[] | undefined) ?? [];
   }
@@ -245,19 +249,22 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return (this.#values.saved.get('secrets') as readonly Uint8Array[] | undefined) ?? [];
   }
 
-  /** Whether that group goes on in this one. */
+  /** Whether this shell runs the same group as the given one, under a higher protocol version. */
   succeeds({ rules, name }: GroupShell): boolean {
     return isBelow({ rules }, this.rules) && name === topicOf({ ...this.#credentials, rules });
   }
 
-  /** Takes everything that it has, with all signatures. @param values of the app to save with it */
+  /**
+   * Copies all saved state of the group's earlier shell, with its signatures.
+   * @param values app values to save in the same commit
+   */
   async adopt(old: GroupShell, values: Readonly<Record<string, unknown>>): Promise<void> {
     await this.command((core) => {
       core.adopt(old.#values.saved);
       core.save(values);
     });
     this.#restart(false);
-    // Letters that wait were offered before this topic had the key for them.
+    // Unread mailbox items were offered before this topic had the key for them. Subscribing anew offers them again.
     this.#stopFindingKeepers();
     this.findKeepers();
   }
@@ -272,7 +279,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.apps;
   }
 
-  /** Deletes what the apps that ever ran in this group have saved on this device. They must have stopped. */
+  /** Deletes the saved state of all apps that ever ran in this group on this device. The apps must have stopped. */
   async eraseApps(): Promise<void> {
     for (const agent of Object.values(this.saved(APP_AGENTS))) await this.#port.erase(agent as string);
   }
@@ -282,7 +289,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.map.values;
   }
 
-  /** Whether a neighbour has said what it has, and all of that is here. */
+  /** Whether a neighbour has sent its summaries, and this device has everything that they name. */
   get isCaughtUp(): boolean {
     return this.#core.isCaughtUp;
   }
@@ -291,7 +298,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.goodbye;
   }
 
-  /** The id of the group's shelf at a keeper. */
+  /** The id of the group's encrypted store at a keeper. */
   storeIdAt(keeper: PeerId): string | undefined {
     return this.#core.keepers.storeIdAt(keeper);
   }
@@ -300,7 +307,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.retention;
   }
 
-  /** What the app has saved under keys that begin like this. */
+  /** The app's saved values whose keys have this prefix. */
   saved(prefix: string): Readonly<Record<string, unknown>> {
     const { saved } = this.#values;
     const keys = [...saved.keys()].filter((key) => key.startsWith(APP_VALUES + prefix));
@@ -312,7 +319,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#values.saved.get(APP_VALUES + key);
   }
 
-  /** First comes all that there is. Fails when the group can no longer be read. */
+  /** Emits a snapshot, and then each update. Fails when the group can no longer be read from disk. */
   readonly updates$: Observable<GroupUpdate> = defer(() => merge(of(this.#core.snapshot), this.#updates));
 
   /** Runs the batched commands now. */
@@ -328,7 +335,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     await Promise.all([this.#port.close(this.name), this.earlier?.close()]);
   }
 
-  // For the topic.
+  // Events of the topic.
 
   neighbourUp(peer: PeerId): void {
     this.#runEvent((core) => core.met(peer));
@@ -341,7 +348,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   received(mark: string, payload: Uint8Array, from: PeerId): boolean {
-    // Later versions may have others. They travel on.
+    // A future release may broadcast other marks. They are forwarded unread.
     if (mark !== 'said' && mark !== 'now') return true;
     const sealed = viewBytes(payload);
     let isForwarded = false;
@@ -384,7 +391,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   receivedReceipt(from: PeerId, content: Uint8Array): void {
-    // The neighbour does not learn of a failure. A new greeting brings its version vector, which is a receipt, too.
+    // A failure is not reported to the neighbour. A new `hello` fetches its version vector, which is a receipt, too.
     const answer: CommitCallback = (refused) => refused !== undefined && this.#core.refused(from);
     this.#runEvent((core) => core.receiveReceipt(from, dataIn(content)), answer);
   }
@@ -394,14 +401,14 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       return this.files.asked(from, payload, answer);
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
-    // They need not know why.
+    // The sender does not learn the real reason for a refusal.
     const done: CommitCallback = (refused) => answer(refused && 'forbidden');
     this.#runEvent((core) => core.received(from, sealed), done, true);
   }
 
-  // For the disk.
+  // Events of the saved values.
 
-  /** The core starts again from what is on disk, with the same neighbours. */
+  /** Rebuilds the core from the values on disk, with the same neighbours. */
   reloaded(): void {
     this.#restart(false);
   }
@@ -419,7 +426,11 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return core;
   }
 
-  /** @param isFull if there was no room for the messages of others: it makes some, or it would ask for them for ever */
+  /**
+   * Rebuilds the core from the saved values.
+   * @param isFull true if messages of others did not fit. The core then lowers its retention, or it would request them
+   *   for ever
+   */
   #restart(isFull: boolean): void {
     this.#core = this.#makeCore(this.#core.retention);
     this.#keepers.end();
@@ -429,7 +440,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#updates.next(this.#core.snapshot);
   }
 
-  /** Runs one event, after the commands that wait. @param isTaking it brings messages of others */
+  /** Runs one event, after the batched commands. @param isTaking true if the event stores messages of others */
   #runEvent(run: (core: GroupCore) => void, answer: CommitCallback = () => undefined, isTaking = false): void {
     this.#batched.flush();
     const failure = this.#tryEvent(run, answer, 1, isTaking);
@@ -437,9 +448,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /**
-   * One event: the core decides, all that it changed goes to disk in one piece, and then all that it said leaves.
-   * @param count the commands that share it
-   * @returns why it failed before its commit. Then `answer` is not called
+   * Runs one event: the core decides, its writes go to disk atomically, and then its other effects are performed.
+   * @param count the number of commands that share the event
+   * @returns the reason if the event failed before its commit. Then `answer` is not called
    */
   #tryEvent(
     run: (core: GroupCore) => void,
@@ -466,7 +477,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       };
       return void this.#values.commit(this.#toWrite(outcome.saves), done, count, outcome.isErasure);
     } catch (error) {
-      // Mostly, the app gave us something that cannot be sent, and nothing has changed.
+      // Usually the app has passed a value that cannot be sent, and the core is unchanged.
       if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isOutOfSpace(error));
       return ['failed', error as Error];
     }
@@ -505,7 +516,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     if (this.#core.keepers.needsCode) this.#loadKeepers();
   }
 
-  /** Whether each other member hears this device directly. The spare keys of backups never listen. */
+  /** Whether every other member is a neighbour. The spare keys of backups are never online, and do not count. */
   get #reachesAll(): boolean {
     const { members } = this;
     const near = new Set([this.our, ...this.topic.neighbours]);
@@ -514,13 +525,13 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     );
   }
 
-  /** Tells authors now that their last messages are here. */
+  /** Sends the pending delivery receipts at once. */
   sendReceipts(): void {
     this.#receipts.flush();
   }
 }
 
-/** Whether there was no room for what an event would have saved. */
+/** Whether an event failed because its writes exceed the group's quota on disk. */
 function isOutOfSpace(error: unknown): boolean {
   return error instanceof HearsayError && error.code === 'HEARSAY_TOO_LARGE' && error.field === 'save';
 }

@@ -1,6 +1,6 @@
 /**
  * The part of a group's core that writes as this device: stored messages, ephemeral messages, heartbeats and receipts.
- * `group-members.ts` signs the statements about members.
+ * `group-members.ts` signs the membership statements.
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -42,16 +42,16 @@ export interface LocalAuthorPort {
 }
 
 export class LocalAuthor {
-  /** Chooses the number and the Lamport timestamp of our next message. */
+  /** Chooses the sequence number and the Lamport timestamp of this device's next message. */
   readonly numbers: OwnSequence;
-  /** The status in our last heartbeat. */
+  /** The status in this device's last heartbeat. */
   status: unknown = null;
   readonly #port: LocalAuthorPort;
   readonly #ordersByTime: boolean;
 
   /**
-   * @param ordersByTime true if the group began with an order by wall-clock time, which later timestamps continue
-   * @param past if this device has left the group before
+   * @param ordersByTime true if the group began under v1, whose wall-clock order the Lamport timestamps continue
+   * @param past the record of an earlier membership, if this device has left the group before
    */
   constructor(port: LocalAuthorPort, ordersByTime: boolean, past: PastMembership | undefined) {
     this.#port = port;
@@ -65,7 +65,9 @@ export class LocalAuthor {
     return { goodbyes: this.#port.members.goodbyes, number: number - 1, order: order - 1 };
   }
 
-  /** Appends a message to our log, and broadcasts it if it is small enough. Otherwise anti-entropy delivers it. */
+  /**
+   * Appends a message to this device's log, and broadcasts it if it fits a rumor. Otherwise anti-entropy delivers it.
+   */
   append(fields: MessageFields): void {
     const { our, protocol, maxRumorBytes, event, log, ring, kept, sync, keepers, membership, sign } = this.#port;
     const { nowMs } = event;
@@ -90,12 +92,12 @@ export class LocalAuthor {
     const { event, keepers, membership, ephemeral, shared } = this.#port;
     if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();
     shared.sentEphemeral(kind);
-    // The app ends, and the last changes have to get there before.
+    // `gone` means that the group closes, so the last changes must reach the keepers now.
     if (kind === 'gone') keepers.run((keeperSync) => keeperSync.hurry(event.nowMs));
     return ephemeral.send(kind, data, event.nowMs);
   }
 
-  /** Broadcasts a heartbeat, with the number of our last message. */
+  /** Broadcasts a heartbeat, with the number of this device's last message. */
   sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined): void {
     const { event, membership, ephemeral } = this.#port;
     if (status !== null) membership.rotateIfStale();
@@ -117,14 +119,17 @@ export class LocalAuthor {
     if (protocol.hasReceipts) sendReceipts(port, authors);
   }
 
-  /** Call it after a restore from a backup. Our next message gets a number that no lost one can have. */
+  /** Call it after a restore from a backup. The next message gets a number that no lost message can have. */
   restored(): void {
     const { event, keepers } = this.#port;
     event.save(NEXT_NUMBER, this.numbers.skipTo(event.nowMs));
     keepers.askForSecrets();
   }
 
-  /** A removal deleted these. Ours count again after a new invite, so we must not use their numbers again. */
+  /**
+   * Call it with the entries that a removal dropped. This device's count again after a new invite, so it must not reuse
+   * their numbers.
+   */
   dropped(entries: readonly Entry[]): void {
     const { our, event } = this.#port;
     const last = entries.reduce((most, { author, number }) => (author === our ? Math.max(most, number) : most), 0);

@@ -1,4 +1,4 @@
-/** What a group has on disk, as its core reads it at the start. */
+/** The layout of a group's saved values: their keys, and how a starting core restores its state from them. */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { isOfApp } from '../messages/app-log.ts';
@@ -12,50 +12,52 @@ import type { SavedRun } from '../messages/saved-entry.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { MessageCodec } from '../messages/wire.ts';
 
-/** The keys of the app's values begin like this. */
+/** The key prefix of the values that the app and the handle save. */
 export const APP_VALUES = 'app/';
-/** Among them, followed by the id of an erased entry: the hashes and keys of its files, until those are deleted. */
+/**
+ * A prefix within the app's values. With the id of an erased entry: its files' hashes and keys, until their deletion.
+ */
 export const ERASED_FILES = 'erased-files/';
-/** Among the app's values: the hashes and keys of files that a merge has left without a message. */
+/** A prefix within the app's values: the hashes and keys of files that a merge of groups has left without a message. */
 export const DISCARDED_FILES = 'discarded/';
-/** Followed by an author and a number: a message that was erased before the keepers' code had loaded. */
+/** A prefix that, with an author and a number, marks a message that was erased before the keepers' code had loaded. */
 export const UNREDACTED = 'keeper-erased/';
-/** Where the core saves single numbers. */
+/** The keys of the lowest number for this device's next stored message, and of its last ephemeral number. */
 export const NEXT_NUMBER = 'next';
 export const LAST_EPHEMERAL = 'passing';
-/** The secret of this device's key for letters. */
+/** The key of the secret with which this device opens sealed boxes from its mailboxes. */
 export const MAILBOX_SECRET = 'letters';
-/** Where the core notes since when the group uses its secrets. */
+/** The key of the rotation schedule, which notes since when the group uses its current secrets. */
 export const KEY_ROTATION = 'renewal';
-/** Where the core notes that some message has a form that the first version cannot read. */
+/** The key of a flag: some stored message has a form that release 8aa7245 cannot read. */
 export const HAS_EXTENDED = 'later';
 
 /** Saved for each author who has app entries: the indexes of the blocks that hold nothing else. */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 
-/** The indexes of those among them in which no entry names a file. A start leaves them closed. */
+/** The indexes of an author's app-only blocks in which no entry names a file. A start does not decode them. */
 export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${author}`;
 
 type Found = Entry | ClosedBlock<Entry>;
 
-/** A block, or a message that lies alone. */
+/** Consecutive messages under one saved key: a block, or a single message. */
 interface StoredRun extends SavedRun {
   readonly first: number;
   readonly count: number;
 }
 
-/** All entries of an author share one string as its id, which makes them fast to compare. */
+/** The runs of one author. All its entries share this one `author` string, which makes them fast to compare. */
 interface AuthorRuns {
   readonly author: PeerId;
   readonly runs: StoredRun[];
 }
 
-/** What is on disk, by key. It may know how many bytes the values have without reading them. */
+/** A group's saved values, by key. `lengths` gives their sizes in bytes without decoding them. */
 export interface SavedValues extends ReadonlyMap<string, unknown> {
   lengths?(): Iterable<readonly [key: string, length: number]>;
 }
 
-/** @returns the signed entries of the map */
+/** Restores the members, the keys and the message log from the saved values. @returns the map's signed entries */
 export function restore(
   saved: SavedValues,
   codec: MessageCodec,
@@ -80,7 +82,7 @@ export function restore(
     authors.get(by) ?? authors.set(by, { author: by as PeerId, runs: [] }).get(by)!;
   let [line, prefix]: [AuthorRuns | undefined, string] = [undefined, ''];
   for (const [key, length] of saved.lengths?.() ?? lengthsIn(saved)) {
-    // The messages of one author are side by side. This is half of what an app waits for when it starts.
+    // The keys of one author are adjacent, so most need no parsing. This loop is half of an app's start-up time.
     if (line === undefined || !key.startsWith(prefix)) {
       const [kind, name = '', index] = key.split('/');
       if (kind === 'floor') log.restoreFloor(name as PeerId, saved.get(key) as number);
@@ -107,8 +109,9 @@ export function restore(
 }
 
 /**
- * Lists an author's entries by number. It sorts places and not entries, since a full group has 40 and 10,000.
- * @param closed the indexes of the blocks that may stay closed @param upTo the author's last number that counts
+ * Lists an author's entries by number. It sorts runs and not entries, since a full group has 40 and 10,000.
+ * @param closed the indexes of the blocks that may stay undecoded
+ * @param upTo the author's last number that counts
  */
 function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
   const all: Found[] = [];
@@ -127,9 +130,10 @@ function openInto<List extends Found[]>(list: List, run: StoredRun): List {
 }
 
 /**
- * Tells an author's app entries from chat, and reads as few as it can. Release 9ff840f stores them without a note.
+ * Makes a test that tells an author's app entries from chat, and decodes as few entries as it can. Release 9ff840f
+ * stores app entries without an index of their blocks.
  * @param last the author's last entry
- * @returns `undefined` if the author has written none
+ * @returns `undefined` if the author has written no app entry
  */
 function appTestOf(saved: SavedValues, author: PeerId, last: Found): ((entry: Entry) => boolean) | undefined {
   const indexes = saved.get(appBlocksKey(author)) as readonly number[] | undefined;

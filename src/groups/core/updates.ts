@@ -1,27 +1,27 @@
-/** What a group tells the app, once it is on disk. */
+/** The updates that a group's core reports to its handle, once the event that caused them is on disk. */
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupEvent, Keeper } from '../group.ts';
 import type { Entry } from '../messages/log.ts';
 import type { Member, MemberRole } from '../membership/membership-log.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** Somebody who is, or was, in the group. */
+/** A current or former member, with all of that person's devices. */
 export interface KnownPerson {
   readonly id: PeerId;
   readonly name: string;
   readonly isIn: boolean;
-  /** `undefined` in a group without roles, and for somebody who is out. */
+  /** `undefined` in a group without roles, and for a former member. */
   readonly role?: MemberRole | undefined;
   readonly devices: readonly PeerId[];
-  /** The devices that are in the group. */
+  /** The person's devices that are members now. */
   readonly inside: readonly PeerId[];
   /** The devices that belonged to another person before. */
   readonly reassigned?: readonly Member[];
 }
 
 /**
- * How far we are with the differences: whether members are there, whether we have everything that we know of, and
- * whether they got everything that we gave.
+ * The progress of anti-entropy: whether this device has neighbours, whether it has everything that they announced, and
+ * whether all deltas that it sent have arrived.
  */
 export interface SyncState {
   readonly hasNeighbours: boolean;
@@ -34,9 +34,9 @@ export type GroupUpdate =
       readonly type: 'all';
       readonly entries: readonly Entry[];
       readonly people: readonly KnownPerson[];
-      /** What members wrote into the map that all have, by key. */
+      /** The values of the group's shared map, by key. */
       readonly map: ReadonlyMap<string, unknown>;
-      /** Somebody has moved the group to the next protocol version. */
+      /** A member has upgraded the group to the next protocol version. */
       readonly hasMoved: boolean;
     } & SyncState)
   | { readonly type: 'moved' }
@@ -47,7 +47,7 @@ export type GroupUpdate =
   | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }
   | { readonly type: 'now'; readonly message: EphemeralMessage }
-  /** It is no neighbour any more. */
+  /** The device is no longer a neighbour. */
   | { readonly type: 'lost'; readonly device: PeerId }
   | ({ readonly type: 'sync' } & SyncState)
   | { readonly type: 'keepers'; readonly keepers: readonly Keeper[] }

@@ -1,10 +1,13 @@
-/** Checks what an app gives to `attach`. It runs at the call, before the code for files is loaded. */
+/** Validates the source that an app passes to `attach`. It runs synchronously, before the code for files has loaded. */
 import { HearsayError } from '../../base/errors.ts';
 import type { FileSource } from './storage/file-store.ts';
 
 const KINDS = 'to be a File, a Blob, bytes, a stream of bytes, or in Node a path';
 
-/** @returns bytes as a copy, since the app may go on with them @throws HearsayError `HEARSAY_BAD_DATA` */
+/**
+ * @returns the source. Bytes are copied, since the app may reuse its buffer
+ * @throws HearsayError `HEARSAY_BAD_DATA`
+ */
 export function sourceOf(source: unknown): FileSource {
   const bytes = viewOf(source);
   if (bytes !== undefined) return new Uint8Array(bytes);
@@ -14,14 +17,14 @@ export function sourceOf(source: unknown): FileSource {
   throw badSource(source);
 }
 
-/** @returns `undefined` if it is no buffer and no view of one, of any realm */
+/** @returns the bytes of a buffer or a view from any realm, and `undefined` for any other value */
 export function viewOf(value: unknown): Uint8Array | undefined {
   if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
   const isBuffer = Object.prototype.toString.call(value) === '[object ArrayBuffer]';
   return isBuffer ? new Uint8Array(value as ArrayBuffer) : undefined;
 }
 
-/** Names the kind of the value, and never its content. */
+/** The error for an invalid source. It names the kind of the value, and never its content. */
 export function badSource(value: unknown): HearsayError {
   const kind = value === null || value === undefined ? value : Object.prototype.toString.call(value).slice(8, -1);
   return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', rule: KINDS, value: kind });

@@ -1,6 +1,6 @@
 /**
- * What describes a file in messages and documents: plain data. A member may have written anything there, so we read it
- * with care. Pure.
+ * Attachments: the plain data that describe a file in messages and documents (docs/protocol/files.md). They come from
+ * members, so names and media types are sanitised. Sans-I/O.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 
@@ -8,47 +8,47 @@ import { isBytes } from '../../base/util/is-bytes.ts';
  * A file in a message, a document or a schema. `group.attach` makes it, and `group.file` turns it into the content.
  */
 export interface Attachment {
-  /** Names the content: the hash of the hashes of its chunks, and its size. */
+  /** The content address: the hash of the hashes of the file's chunks, and its size. */
   readonly file: string;
-  /** In bytes. */
+  /** The file's size in bytes. */
   readonly size: number;
   readonly name: string;
   /** The media type, such as `image/jpeg`. */
   readonly type: string;
-  /** Seals the file wherever somebody keeps it who is not in the group. */
+  /** The key that encrypts the file at keepers, which are not in the group. */
   readonly key: string;
 }
 
-/** Our choice: an hour of film. */
+/** The largest file (our choice: an hour of video). */
 export const MAX_FILE_BYTES: number = 4 * 2 ** 30;
-/** Files of one message that load by themselves (our choice). Others load when the app asks for them. */
+/** The most files of one message that download automatically (our choice). Others do when the app asks for them. */
 export const MAX_IN_MESSAGE = 32;
 const MAX_NAME_CHARACTERS = 80;
-/** In UTF-8. File systems allow 255, and an app may add a number such as " (99)". */
+/** The longest file name, in UTF-8. File systems allow 255 bytes, and an app may add a number such as " (99)". */
 const MAX_NAME_BYTES = 240;
-/** The part of a name or a type that we look at, in UTF-16 units. A member may send a million. */
+/** The UTF-16 units of a name or a type that are examined. A member may send a million. */
 const MAX_READ = 512;
 
 const HASH_DIGITS = 64;
 const FILE = /^[0-9a-f]{64}-[1-9]\d{0,9}$/;
-/** 32 bytes in base64url. */
+/** The form of an attachment's key: 32 bytes in base64url. */
 const KEY = /^[\w-]{43}$/;
-/** Browsers show these, and run no script in them. SVG they do run, in a tab of its own. */
+/** Media types that browsers display without running scripts. SVG is absent, since it runs them in a tab of its own. */
 const SHOWN = /^(image\/(avif|bmp|gif|heic|heif|jpeg|png|webp)|(audio|video)\/[a-z0-9][a-z0-9.+-]{0,60}|text\/plain)$/;
-/** Characters that a file name cannot have somewhere, and those that turn others around. */
+/** Characters that some file system forbids in names, and those that reverse the direction of text. */
 const NOT_IN_NAMES = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\\/:*?"<>|]/gu;
-/** Windows opens a device for these. */
+/** File names that Windows reserves for devices. */
 const RESERVED = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
-/** Hides a file at the start of its name, and is lost at the end. */
+/** Characters that hide a file at the start of its name, or that are lost at the end. */
 const NOT_AT_ENDS = /[.\s]/;
 
-/** A name to show, and to save a file under: without folders, and without control characters. */
+/** Sanitises a file name for display and for saving: no folders, and no control characters. */
 export function safeName(name: string): string {
   const short = endOf(name);
   return short === '' || RESERVED.test(short) ? `file_${endOf(short, 'file_'.length)}` : short;
 }
 
-/** The end of a name, which has the extension. @param room characters to leave free */
+/** The longest valid end of a name, which keeps the extension. @param room characters to leave free */
 function endOf(name: string, room: number = 0): string {
   const characters = [...name.slice(-MAX_READ).replace(NOT_IN_NAMES, '_')];
   const to = characters.findLastIndex((one) => !NOT_AT_ENDS.test(one)) + 1;
@@ -62,13 +62,13 @@ function endOf(name: string, room: number = 0): string {
   return characters.slice(from, to).join('');
 }
 
-/** A type that a browser opens without running anything. All others become one that it only saves. */
+/** Sanitises a media type. Any type that could run code in a browser becomes one that it only downloads. */
 export function safeType(type: string): string {
   const bare = type.slice(0, MAX_READ).toLowerCase().replace(/;.*/s, '').trim();
   return SHOWN.test(bare) ? bare : 'application/octet-stream';
 }
 
-/** The size is part of the name, so a wrong one names a file that nobody has. */
+/** Whether the value is a content address. The size is part of it, so a wrong size names a file that nobody has. */
 export function isFile(file: unknown): file is string {
   return typeof file === 'string' && FILE.test(file) && sizeOf(file) <= MAX_FILE_BYTES;
 }
@@ -77,7 +77,7 @@ export function sizeOf(file: string): number {
   return Number(file.slice(HASH_DIGITS + 1));
 }
 
-/** @returns `undefined` if it is no attachment */
+/** Parses and sanitises an attachment. @returns `undefined` if the data are no attachment */
 export function attachmentOf(data: unknown): Attachment | undefined {
   const { file, name, type, key } = (data ?? {}) as Readonly<Record<string, unknown>>;
   if (!isFile(file) || typeof name !== 'string' || typeof type !== 'string') return undefined;
@@ -85,7 +85,7 @@ export function attachmentOf(data: unknown): Attachment | undefined {
   return { file, size: sizeOf(file), name: safeName(name), type: safeType(type), key };
 }
 
-/** All those in a message, in the sender's order. */
+/** All attachments at any depth of a message's data, in the sender's order. */
 export function attachmentsIn(data: unknown): readonly Attachment[] {
   const found: Attachment[] = [];
   const rest: unknown[] = [data];
@@ -101,7 +101,7 @@ export function attachmentsIn(data: unknown): readonly Attachment[] {
   return found;
 }
 
-/** Whether a message has just come with files. */
+/** Whether a message is new and has attachments. */
 export function bringsFiles({ data, isNew }: { readonly data: unknown; readonly isNew: boolean }): boolean {
   return isNew && attachmentsIn(data).length > 0;
 }

@@ -1,4 +1,4 @@
-/** How members ask each other for a part of a file. docs/protocol/files.md has the table. */
+/** The wire format in which a member requests a range of a file's chunk. docs/protocol/files.md specifies it. */
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { decodePayload, encodePayload } from '../../marks/payload.ts';
 import { isFile } from './attachment.ts';
@@ -7,15 +7,15 @@ import type { ChunkRange } from './chunks.ts';
 import { KEY_BYTES } from './transfer-encryption.ts';
 
 export interface ChunkRequest extends ChunkRange {
-  /** Of the parcel that answers. */
+  /** The number of the bulk transfer that answers the request. */
   readonly number: number;
-  /** Seals the parcel. */
+  /** The one-time key that encrypts the response. */
   readonly key: Uint8Array;
-  /** How we like it sealed. */
+  /** The cipher that the requester prefers. */
   readonly form: number;
 }
 
-/** Why a member does not answer. It has no such part now; or it has, and too much goes on. */
+/** Refusals of a request: the member does not have the range, or it is overloaded or about to get the file. */
 export const LACKS = 'no-such-part';
 export const BUSY = 'busy';
 
@@ -23,7 +23,7 @@ export function encodeChunkRequest({ file, chunk, at, bytes, number, key, form }
   return encodePayload([file, chunk, at, bytes, number, key, form]);
 }
 
-/** @returns `undefined` if no honest member asks that */
+/** Decodes a request. @returns `undefined` if it is malformed or out of range */
 export function readChunkRequest(payload: Uint8Array): ChunkRequest | undefined {
   const decoded = decodePayload(payload);
   const list = decoded.ok && Array.isArray(decoded.value) ? (decoded.value as readonly unknown[]) : [];

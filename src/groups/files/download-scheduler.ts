@@ -1,9 +1,10 @@
 /**
- * Which part of which file to ask of whom. Pure.
+ * Schedules multi-source downloads: decides which range of which file to request from which member. Sans-I/O.
  *
- *   - Each chunk comes from one member, so whoever sends garbage is known.
- *   - The files that somebody waits for come first, and in them the chunk that somebody reads now.
- *   - When nothing else is left, a member gets a chunk that another one is slow with. Whoever is first wins.
+ *   - Each chunk comes from one member, so the sender of a corrupt chunk is known.
+ *   - Files that the app waits for come first, and in them the chunk that it is reading.
+ *   - Endgame, as in BitTorrent: when nothing else is left, a second member is asked for a slow chunk, and the first to
+ *     finish wins.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { chunksOf, HASHES, lengthOf } from './chunks.ts';
@@ -11,32 +12,35 @@ import type { ChunkRange } from './chunks.ts';
 import { RequestWindow } from './request-window.ts';
 
 export interface DownloadSchedulerPort {
-  /** Asks a member. @returns the number of the question */
+  /** Sends a request to a member. @returns the number of the request */
   ask(peer: PeerId, part: ChunkRange): number;
-  /** Nobody waits for the answer any more. */
+  /** Cancels a request, whose response is no longer awaited. */
   forget(request: number): void;
-  /** All of a chunk is here. Check it, and call {@link DownloadScheduler.written} or {@link DownloadScheduler.bad}. */
+  /**
+   * Called with a complete chunk. Verify it, and call {@link DownloadScheduler.written} or
+   * {@link DownloadScheduler.bad}.
+   */
   arrived(file: string, chunk: number, pieces: readonly Uint8Array[], from: PeerId): void;
 }
 
-/** Members that one file comes from at the same time (our choice). */
+/** The most members from which one file downloads at the same time (our choice). */
 const MAX_SOURCES = 4;
-/** Chunks that wait to be checked and written: 8 MiB. */
+/** The most chunks that wait to be verified and written: 8 MiB. */
 const MAX_UNWRITTEN = 32;
-/** From then on, somebody else may bring the same chunk, in ms (our choice). */
+/** After this long, a second member may be asked for the same chunk, in ms (our choice). */
 const SLOW_MS = 300;
-/** An answer that is silent for so long is lost, in ms. */
+/** A request fails after this long without data, in ms. */
 const TIMEOUT_MS = 10_000;
-/** When to ask a member again that did not have the file, and one that may have it, in ms (our choice). */
+/** The retry delays for a member that lacked the file, and for one that may have it, in ms (our choice). */
 const RETRY_MS = 30_000;
 const SOON_MS = 200;
 /** The first pause after a member did not know this device, in ms (our choice). It doubles up to {@link RETRY_MS}. */
 const UNKNOWN_MS = 1_000;
 
-/** What we know of a chunk. */
+/** The states of a chunk. */
 const MISSING = 0;
 const COMING = 1;
-/** It waits to be checked and written. */
+/** The chunk has arrived, and waits to be verified and written. */
 const HERE = 2;
 const WRITTEN = 3;
 
@@ -53,22 +57,22 @@ interface PendingRequest extends ChunkRange {
   readonly peer: PeerId;
   readonly attempt: Attempt;
   readonly atMs: number;
-  /** What the member had given by then. */
+  /** The bytes that the member had delivered when the request was sent. */
   readonly bytesBefore: number;
-  /** When the last piece of the answer came. */
+  /** When the last piece of the response arrived. */
   heardMs: number | undefined;
 }
 
-/** One file that is not all here. */
+/** The download state of one incomplete file. */
 class Download {
   readonly file: string;
-  /** The hashes, and then each chunk. */
+  /** The state of the hash list, and then of each chunk. */
   readonly #states: Uint8Array;
   readonly attempts: Map<number, Attempt[]> = new Map();
-  /** Until when not to ask a member. */
+  /** For each excluded member, the time from which it may be asked again. */
   readonly #without = new Map<PeerId, number>();
   readonly sources: Set<PeerId> = new Set();
-  /** Members who said that they do not have it, or sent garbage. */
+  /** Members that said that they lack the file, or that sent a corrupt chunk. */
   readonly lacking: Set<PeerId> = new Set();
   left: number;
   /** Where to look for the next missing chunk. */
@@ -90,12 +94,12 @@ class Download {
     this.#states[chunk + 1] = state;
   }
 
-  /** A chunk was written, or is garbage. Somebody may have stopped the file meanwhile, and begun it again. */
+  /** Sets the state of a verified or corrupt chunk, unless the download was restarted since the chunk arrived. */
   checked(chunk: number, state: number): void {
     if (this.#states[chunk + 1] === HERE) this.set(chunk, state);
   }
 
-  /** Somebody reads this chunk now. */
+  /** Continues the download at the chunk that the app is reading. */
   read(chunk: number): void {
     this.#next = chunk;
   }
@@ -113,7 +117,7 @@ class Download {
     }
   }
 
-  /** @returns the chunk to ask that member for */
+  /** Picks the next chunk to request from this member. @param mayBegin false allows only a chunk that it has begun */
   chunkFor(peer: PeerId, mayBegin: boolean, nowMs: number): readonly [number, Attempt] | undefined {
     if ((this.#without.get(peer) ?? -Infinity) > nowMs) return undefined;
     const sources = new Set<PeerId>();
@@ -132,7 +136,7 @@ class Download {
   }
 
   #missing(): number | undefined {
-    // Without the hashes we cannot check anything.
+    // The hash list comes first, since no chunk can be verified without it.
     if (!this.has(HASHES)) return this.#states[0] === MISSING ? HASHES : undefined;
     let at = this.#states.indexOf(MISSING, this.#next + 1);
     if (at < 0) at = this.#states.indexOf(MISSING);
@@ -151,11 +155,11 @@ class Download {
 export class DownloadScheduler {
   readonly #port: DownloadSchedulerPort;
   readonly #windows = new Map<PeerId, RequestWindow>();
-  /** In the order in which they began. */
+  /** The downloads, in the order in which they began. */
   readonly #files = new Map<string, Download>();
-  /** Those of them that somebody waits for. They come first. */
+  /** The downloads that the app waits for. They come first. */
   readonly #urgent = new Set<Download>();
-  /** Those that somebody waits for, also some that have not begun. */
+  /** The files that the app waits for, including those whose download has not begun. */
   readonly #awaited = new Set<string>();
   readonly #requests = new Map<number, PendingRequest>();
   #unwritten = 0;
@@ -164,32 +168,32 @@ export class DownloadScheduler {
     this.#port = port;
   }
 
-  /** @param here the chunks that are on disk, also {@link HASHES} */
+  /** Starts a download. @param here the chunks that are on disk, including {@link HASHES} */
   begin(file: string, here: readonly number[], nowMs: number): void {
     this.#files.set(file, new Download(file, here));
     if (this.#awaited.has(file)) this.hurry(file);
     this.#ask(nowMs);
   }
 
-  /** Somebody waits for that file, which may begin later. */
+  /** Gives a file priority, because the app waits for it. Its download may begin later. */
   hurry(file: string): void {
     this.#awaited.add(file);
     const download = this.#of(file);
     if (download !== undefined) this.#urgent.add(download);
   }
 
-  /** Whether somebody waits for it. */
+  /** Whether the app waits for the file. */
   isAwaited(file: string): boolean {
     return this.#awaited.has(file);
   }
 
-  /** Somebody reads that chunk now. */
+  /** Continues a download at the chunk that the app is reading. */
   read(file: string, chunk: number, nowMs: number): void {
     this.#of(file)?.read(chunk);
     this.#ask(nowMs);
   }
 
-  /** All of it is here, or nobody wants it any more. */
+  /** Ends a download that is complete or cancelled. */
   end(file: string): void {
     this.#awaited.delete(file);
     const download = this.#of(file);
@@ -205,7 +209,7 @@ export class DownloadScheduler {
     return this.#of(file)?.has(chunk) === true;
   }
 
-  /** How many chunks are missing, and how many members bring them. `undefined` if the file has not begun. */
+  /** How many chunks are missing, and how many members deliver them. `undefined` if the download has not begun. */
   progress(file: string): { readonly left: number; readonly from: number } | undefined {
     const download = this.#of(file);
     return download && { left: download.left, from: download.sources.size };
@@ -216,7 +220,7 @@ export class DownloadScheduler {
     return [...this.#windows.keys()].every((peer) => this.#of(file)?.lacking.has(peer) === true);
   }
 
-  /** The members who are online, those to ask first first. */
+  /** Sets the online members, in order of preference. */
   setPeers(peers: readonly { readonly peer: PeerId; readonly isRelayed: boolean }[], nowMs: number): void {
     const online = new Set(peers.map(({ peer }) => peer));
     for (const peer of [...this.#windows.keys()]) if (!online.has(peer)) this.#lose(peer);
@@ -229,7 +233,7 @@ export class DownloadScheduler {
     this.#ask(nowMs);
   }
 
-  /** A piece of an answer came. */
+  /** Notes that a piece of a response has arrived. */
   receivedPiece(number: number, nowMs: number): void {
     const request = this.#requests.get(number);
     if (request === undefined) return;
@@ -237,7 +241,7 @@ export class DownloadScheduler {
     request.heardMs = nowMs;
   }
 
-  /** All of an answer is here. */
+  /** Notes that a response is complete and decrypted. */
   receivedAll(number: number, pieces: readonly Uint8Array[], nowMs: number): void {
     const request = this.#requests.get(number);
     if (request === undefined) return;
@@ -256,9 +260,9 @@ export class DownloadScheduler {
   }
 
   /**
-   * No answer comes.
-   * @param mayHaveIt the member is busy, or its link broke
-   * @param isForbidden the member may not have heard of this device yet, as right after a restore
+   * Notes that a request has failed.
+   * @param mayHaveIt true if the member is busy, or its link broke
+   * @param isForbidden true if the member may not have heard of this device yet, as right after a restore
    */
   refused(number: number, mayHaveIt: boolean, nowMs: number, isForbidden: boolean = false): void {
     const request = this.#requests.get(number);
@@ -272,14 +276,14 @@ export class DownloadScheduler {
     this.#ask(nowMs);
   }
 
-  /** The chunk that arrived is on disk. */
+  /** Notes that an arrived chunk is on disk. */
   written(file: string, chunk: number, nowMs: number): void {
     this.#unwritten -= 1;
     this.#of(file)?.checked(chunk, WRITTEN);
     this.#ask(nowMs);
   }
 
-  /** The chunk that arrived is garbage. So everything of that member may be. */
+  /** Notes that an arrived chunk is corrupt. Its sender is excluded from this download for good. */
   bad(file: string, chunk: number, from: PeerId, nowMs: number): void {
     this.#unwritten -= 1;
     const download = this.#of(file);
@@ -289,7 +293,7 @@ export class DownloadScheduler {
     this.#ask(nowMs);
   }
 
-  /** Call it every second. */
+  /** Times out silent requests. Call it every second. */
   tick(nowMs: number): void {
     for (const [number, { atMs, heardMs = atMs }] of this.#requests)
       if (nowMs - heardMs > TIMEOUT_MS) this.refused(number, true, nowMs);

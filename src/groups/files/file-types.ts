@@ -1,10 +1,10 @@
-/** What the files of a group need of their node and of the group, and what an app sees of them. Types only. */
+/** The public types of a group's files, and the ports through which they reach their node and group. Types only. */
 import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Attachment } from './attachment.ts';
 
-/** How much of a file is here. */
+/** The progress of a file's download. */
 export interface FileProgress {
   readonly loadedBytes: number;
   /** The number of members that the rest comes from. 0 while nobody who has the file is online. */
@@ -33,23 +33,23 @@ export interface GroupFile extends Attachment {
    */
   blob(options?: LoadOptions): Promise<Blob>;
   /**
-   * The same as a path, in Node. It is this device's only copy, and read-only, as is a `copyFile` of it. If it is
-   * changed or moved all the same, it loads again.
+   * Like {@link blob}, but returns a path, in Node. The file is this device's only copy, and read-only, as is a
+   * `copyFile` of it. If it is changed or moved all the same, it loads again.
    */
   path(options?: LoadOptions): Promise<string>;
   /**
-   * An address for an `<img>`, an `<audio>` or a `<video>`. It is there once the whole file is, as with {@link blob}.
-   * Sound and films in a page with hearsay's service worker have it at once, and one can jump ahead while they come.
-   * Call `URL.revokeObjectURL` with it when nobody looks at it any more. For a link that saves a film, make an address
-   * of {@link blob}: browsers do not ask the service worker for downloads.
+   * A URL for an `<img>`, an `<audio>` or a `<video>`. It resolves once the whole file is here, as with {@link blob}.
+   * In a page with hearsay's service worker, audio and video get it at once, and can seek while they load. Call
+   * `URL.revokeObjectURL` with it when it is no longer displayed. For a link that saves a video, make a URL of
+   * {@link blob}: browsers do not ask the service worker for downloads.
    */
   url(options?: LoadOptions): Promise<string>;
   /**
-   * The content, while the rest still comes.
-   * @param options.from skips so many bytes. They load later
+   * Streams the content, also while the file is still loading.
+   * @param options.from the byte offset at which to start. The bytes before it load later
    */
   stream(options?: { readonly from?: number }): ReadableStream<Uint8Array>;
-  /** Stops loading. What is here stays. A file that loads by itself goes on after a restart. */
+  /** Stops loading. The loaded chunks stay. A file that loads automatically resumes after a restart. */
   stop(): void;
   /**
    * Deletes the file on this device, to free its room. Asking for it loads it again, if somebody else has it.
@@ -58,7 +58,7 @@ export interface GroupFile extends Attachment {
   delete(): Promise<void>;
 }
 
-/** Large answers. See src/network/peers/wire/bulk-transfers.ts. */
+/** Bulk transfers, which carry the responses to chunk requests. See src/network/peers/wire/bulk-transfers.ts. */
 export interface BulkTransferPort {
   expect(from: PeerId, take: (piece: Uint8Array, leftBytes: number, form: number) => void): number;
   forget(number: number): void;
@@ -67,9 +67,9 @@ export interface BulkTransferPort {
   isCarried(peer: PeerId): boolean;
 }
 
-/** What files need of their node. */
+/** The services of a node that the files of its groups use. */
 export interface FilesContext {
-  /** Where the node keeps them. `undefined` if its database came without a directory. */
+  /** The node's directory, below which it stores files. `undefined` if its database came without one. */
   readonly dir: string | undefined;
   readonly parcels: BulkTransferPort;
 }
@@ -77,21 +77,21 @@ export interface FilesContext {
 export interface FilesPort {
   readonly clock: Clock;
   readonly parcels: BulkTransferPort;
-  /** Devices of members who are online, without ours. */
+  /** The online devices of members, without this one. */
   online(): readonly PeerId[];
   isMember(device: PeerId): boolean;
-  /** Asks a member. Calls `answer` once. */
+  /** Sends a chunk request to a member. Calls `answer` once. */
   tell(to: PeerId, request: Uint8Array, answer: (refused: string | undefined) => void): void;
   /** The person who sent that file, if a message has it. */
   ownerOf(file: string): PeerId | undefined;
-  /** Looks for a file at friends who keep for the group. `undefined` if none of them has all of it. */
+  /** Fetches a file from the group's keepers. `undefined` if none of them has all of it. */
   kept(file: string): Promise<Uint8Array | undefined>;
   /** Copies a file that this device sent from another group. Never rejects. @returns whether it is yet to come */
   copy(file: string): Promise<boolean>;
-  /** All of a file is here now. */
+  /** Called when a file is complete on this device. */
   arrived(file: string): void;
-  /** How many bytes of files by others to keep. `undefined`: as many as this device can afford. */
+  /** The quota for files of others, in bytes. `undefined` means as much as this device can afford. */
   keptBytes(): number | undefined;
-  /** `bad-file`: a member sent garbage. `not-saved`: the disk is full. */
+  /** Emits an event. `bad-file`: a member sent a corrupt chunk. `not-saved`: the disk is full. */
   warn(name: 'bad-file' | 'not-saved', reason: string, device?: PeerId): void;
 }

@@ -1,4 +1,7 @@
-/** The files of one group on this device: takes them in, loads them from members, and gives them to members. Shell. */
+/**
+ * The content-addressed files of one group on this device: it imports them, downloads them in verified chunks from
+ * several members, and serves them to members. docs/protocol/files.md specifies the transfer. I/O adapter.
+ */
 import { hash } from '#ciphers';
 import { Buffer } from '#platform';
 import { aboutPath, affordedBytes, videoAddress, openFileStore, paysForData } from '#file-store';
@@ -36,32 +39,36 @@ import { preferredCipher, KEY_BYTES, open, seal, TAG_BYTES } from './transfer-en
 import type { FileSource, FileStore } from './storage/file-store.ts';
 
 const TICK_MS = 1_000;
-/** When to ask friends who keep for the group: after the members, and how soon again, in ms (our choice). */
+/** How long members get before keepers are asked for a file, and the retry delay for keepers, in ms (our choice). */
 const KEEPERS_MS = 2_000;
 const KEEPERS_RETRY_MS = 60_000;
-/** What we read from the disk for one member at the same time: as much as an honest one asks for. */
+/** The most bytes that are read from disk for one member at a time: as many as an honest one requests. */
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
-/** Attachments of this run that we remember (our choice: more than anybody picks before sending). */
+/** The most attachments of this run that are remembered (our choice: more than a user picks before sending). */
 const MAX_ATTACHED = 1_024;
 
-/** A file that the app has asked for, or that loads by itself. */
+/** A download that the app has asked for, or that runs automatically. */
 interface Load {
   readonly file: string;
-  /** Completes when all of the file is here. */
+  /** Completes when the whole file is on this device. */
   readonly progress: ReplaySubject<FileProgress>;
   hasBegun: boolean;
-  /** The person who sent it. */
+  /** The person who sent the file, whose share of the quota it counts against. */
   by: string;
   hashes: Uint8Array | undefined;
-  /** When to ask friends who keep for the group. */
+  /** The monotonic time from which keepers may be asked for the file, in ms. */
   keepersMs: number;
-  /** The keepers did not have it the last time. */
+  /** True if no keeper had the file at the last attempt. */
   isNotKept: boolean;
-  /** The calls that asked for it, without those that were aborted. */
+  /** The number of calls that asked for the file, without those that were aborted. */
   callers: number;
 }
 
-/** @param group names its place on the disk @throws HearsayError `HEARSAY_STORE_FAILED` */
+/**
+ * Opens a group's files.
+ * @param group the name of their folder or database
+ * @throws HearsayError `HEARSAY_STORE_FAILED`
+ */
 export async function openFiles(dir: string, group: string, port: FilesPort): Promise<Files> {
   return new Files(await openFileStore(dir, group).catch((cause: unknown) => Promise.reject(notSaved(cause))), port);
 }
@@ -71,19 +78,19 @@ export class Files {
   readonly #port: FilesPort;
   readonly #scheduler: DownloadScheduler;
   readonly #loads = new Map<string, Load>();
-  /** Bytes that we read for members now. */
+  /** The bytes that are being read from disk for each member. */
   readonly #servingBytes = new Map<PeerId, number>();
   /** The key of the last attachment that this run made of each file. */
   readonly #attached = new Map<string, string>();
   /** Rejects each call of `take` that is still reading its source. */
   readonly #taking = new Set<(error: Error) => void>();
-  /** The last file that came, or begins to. It stays, however large it is. */
+  /** The file whose download finished or began last. It is never evicted, however large it is. */
   #newest = '';
-  /** We have said that there is no room for all files that load by themselves. */
+  /** True once the app was warned that not all automatic downloads fit the quota. */
   #isFull = false;
   readonly #deleting = new Set<string>();
   #isClosed = false;
-  /** At least what the files of others take, so that we only count them when they may be too many. */
+  /** An upper bound on the bytes of others' files, so that they are counted only when the quota may be exceeded. */
   #takenBytes: number;
   #cancelTick: (() => void) | undefined;
 
@@ -118,7 +125,7 @@ export class Files {
     };
   }
 
-  /** Takes in content as ours. @returns its name */
+  /** Stores content as a file of this device. @returns its content address */
   async take(source: FileSource): Promise<string> {
     if (this.#isClosed) throw closed();
     // A stream may pause for ever, so a close does not wait for the store's answer.
@@ -129,7 +136,7 @@ export class Files {
         .then(resolve, (cause: unknown) => reject(notSaved(cause)))
         .then(() => this.#taking.delete(reject));
     });
-    // Perhaps it was on its way.
+    // A download of the same file may be running, and is complete now.
     const load = this.#loads.get(file);
     if (load !== undefined) this.#complete(load, 0);
     this.#port.arrived(file);
@@ -141,7 +148,7 @@ export class Files {
   }
 
   /**
-   * Whether our user still needs a file that a take-back would delete: it was attached again for a message to come, or
+   * Whether the user still needs a file that a take-back would delete: it was attached again for a future message, or
    * this device attached it and only others took it back.
    * @param keys of the attachments that were taken back
    */
@@ -150,7 +157,7 @@ export class Files {
     return (key !== undefined && !keys.includes(key)) || (!isOurs && this.#store.files.get(file)?.by === US);
   }
 
-  /** Deletes what is here of a file. @param why for those who wait for it */
+  /** Deletes a file, whole or partial. @param why the error for callers that wait for it */
   async delete(file: string, why: HearsayError): Promise<void> {
     this.#end(file, why);
     this.#deleting.add(file);
@@ -160,7 +167,7 @@ export class Files {
       .finally(() => this.#deleting.delete(file));
   }
 
-  /** How a file comes along, also one that nobody has asked for yet. */
+  /** The progress of a file. Subscribing does not start its download. */
   progress(file: string): Observable<FileProgress> {
     return defer(() => this.#of(file).progress).pipe(
       distinctUntilChanged(
@@ -170,7 +177,11 @@ export class Files {
     );
   }
 
-  /** Loads a file that is not here. @param by the person who sent it @returns its progress */
+  /**
+   * Starts a file's download, unless it runs or is complete.
+   * @param by the person who sent it
+   * @returns its progress
+   */
   load(file: string, by?: PeerId): Observable<FileProgress> {
     const load = this.#of(file);
     load.callers += 1;
@@ -183,19 +194,19 @@ export class Files {
     return load.progress;
   }
 
-  /** Loads what came with a message, unless its user pays for that. */
+  /** Prefetches the files of a new message, unless the connection is metered. */
   spread(attachments: readonly Attachment[], by: PeerId): void {
     if (!paysForData()) for (const { file } of attachments) this.load(file, by);
   }
 
-  /** Goes on with files up to this size that still loaded when the node ended. */
+  /** Resumes the downloads that were incomplete when the node ended, of files up to this size. */
   resume(maxBytes: number): void {
     if (paysForData()) return;
     for (const [file, { by, isWhole }] of [...this.#store.files])
       if (!isWhole && sizeOf(file) <= maxBytes) this.load(file, by as PeerId);
   }
 
-  /** Resolves once all of the file is here. */
+  /** Downloads a file with priority, and resolves once it is complete. */
   async whole(file: string, signal?: AbortSignal): Promise<FileStore> {
     if (this.isWhole(file)) await this.#check(file);
     signal?.throwIfAborted();
@@ -209,7 +220,7 @@ export class Files {
     return this.#store;
   }
 
-  /** The content of a file that is here. */
+  /** The content of a file. `undefined` if it is incomplete, and no other group has a copy to give. */
   async content(file: string): Promise<Uint8Array | undefined> {
     await (this.isWhole(file) ? this.#check(file) : this.#port.copy(file));
     return this.isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
@@ -228,7 +239,7 @@ export class Files {
     return address ?? URL.createObjectURL(await this.blob(file, type, signal));
   }
 
-  /** Waits for the chunk at this place. @returns its bytes from there on */
+  /** Waits for the chunk that contains this offset. @returns its bytes from the offset on */
   async read(file: string, offset: number): Promise<Uint8Array> {
     const chunk = Math.floor(offset / CHUNK_BYTES);
     const at = offset % CHUNK_BYTES;
@@ -251,7 +262,7 @@ export class Files {
     this.#end(file, stopped());
   }
 
-  /** Asks those who are online now. */
+  /** Gives the scheduler the members that are online now. */
   peersChanged(): void {
     const { online, parcels } = this.#port;
     if (this.#scheduler.isEmpty) return;
@@ -259,12 +270,13 @@ export class Files {
     this.#scheduler.setPeers(peers, monotonicMs());
   }
 
-  /** A member asks for a part of a file. */
+  /** Serves a member's chunk request. */
   async asked(from: PeerId, payload: Uint8Array, answer: (refused?: string) => void): Promise<void> {
     const request = readChunkRequest(payload);
     if (request === undefined || !this.#port.isMember(from)) return answer('forbidden');
     const { file, chunk, at, bytes, number, form, key } = request;
-    // Each transfer begins with the hashes. If the disk fails, reading says so below.
+    // Each transfer begins with the hash list, so the file is checked then. If the disk fails, the read below does,
+    // too.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
     if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
@@ -276,7 +288,7 @@ export class Files {
       if (found === undefined) return answer(LACKS);
       const [sealedAs, sealed] = await seal(form, key, found);
       giveBack(found.buffer);
-      // They share a frame with what follows.
+      // The acknowledgement shares a frame with the transfer that follows.
       answer();
       this.#port.parcels.send(from, number, sealedAs, sealed);
     } catch {
@@ -302,11 +314,11 @@ export class Files {
     await this.#store.remove();
   }
 
-  /** A file that somebody changed or moved away loads again. */
+  /** Checks a whole file, so that one that was changed or moved on disk is downloaded again. */
   async #check(file: string): Promise<void> {
     const wasWhole = this.isWhole(file);
     await this.#store.check?.(file).catch(notRead);
-    // It was deleted or closed meanwhile, and must not begin to load.
+    // The file was deleted or the group closed meanwhile, so no download may begin.
     if (this.#isClosed || (wasWhole && this.#deleting.has(file))) throw gone(file);
   }
 
@@ -314,7 +326,7 @@ export class Files {
     return this.isWhole(file) || this.#scheduler.has(file, chunk);
   }
 
-  /** @returns why we do not give it. If a part was here when we last ended, we go on with it. */
+  /** The refusal for a chunk that is not here. If the file is partial, this also resumes its download. */
   #lacks(file: string): string {
     if (!this.#store.files.has(file)) return LACKS;
     this.load(file);
@@ -339,12 +351,12 @@ export class Files {
     return load;
   }
 
-  // Loading.
+  // Downloads.
 
   async #begin(load: Load): Promise<void> {
     const { file } = load;
     const found = this.#store.files.has(file) ? await this.#store.find(file) : undefined;
-    // Meanwhile somebody may have stopped or attached it.
+    // The file may have been stopped or attached meanwhile.
     if (this.#loads.get(file) !== load) return;
     load.hashes = found?.hashes;
     load.keepersMs = monotonicMs() + KEEPERS_MS;
@@ -357,7 +369,7 @@ export class Files {
   #tick(): void {
     this.peersChanged();
     this.#scheduler.tick(monotonicMs());
-    // Members may have gone.
+    // Members may have gone offline, which changes the progress.
     for (const load of this.#loads.values()) {
       this.#reportProgress(load);
       this.#askKeepers(load).catch((cause: unknown) => this.#fail(load.file, cause));
@@ -375,7 +387,7 @@ export class Files {
     progress.next({ loadedBytes, from: state.from, ...(isUnavailable && { isUnavailable }) });
   }
 
-  /** If no member who is online has it. */
+  /** Fetches a file from keepers, if no online member delivers it. */
   async #askKeepers(load: Load): Promise<void> {
     const { file, by } = load;
     if (this.#scheduler.progress(file)?.from !== 0 || monotonicMs() < load.keepersMs) return;
@@ -420,7 +432,7 @@ export class Files {
     load?.progress.error(why);
   }
 
-  /** The disk is full, or broken. What is here stays, and the next call goes on from there. */
+  /** Ends a download after a disk error. The written chunks stay, and the next call resumes from them. */
   #fail(file: string, cause: unknown): void {
     if (!this.#loads.has(file)) return;
     this.#warnNotSaved(cause);
@@ -435,17 +447,17 @@ export class Files {
     const maxBytes = this.#port.keptBytes() ?? (await affordedBytes());
     if (this.#takenBytes <= maxBytes) return;
     for (const file of filesToEvict(this.#store.files, maxBytes, this.#newest)) {
-      // The app asked for it.
+      // A file that the app waits for is never evicted.
       if (this.#scheduler.isAwaited(file)) continue;
       if (this.#loads.has(file)) this.#leaveOut(file);
       await this.#store.remove(file);
     }
-    // Files that have just begun may not be in the list yet.
+    // Downloads that have just begun may not be in the store's list yet.
     this.#takenBytes =
       bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
   }
 
-  /** Otherwise a member could fill the disk with files that never end. */
+  /** Stops an automatic download that exceeds the quota, or a member could fill the disk with endless files. */
   #leaveOut(file: string): void {
     this.stop(file);
     if (!this.#isFull)
@@ -470,7 +482,7 @@ export class Files {
       );
     });
     const request = encodeChunkRequest({ ...part, number, key, form: preferredCipher() });
-    // The answer may come at once, and Loading does not know the number yet.
+    // A refusal may come synchronously, before the scheduler knows the request's number, so it is deferred.
     this.#port.tell(peer, request, (refused) => {
       if (refused !== undefined)
         void Promise.resolve().then(() => ended(![LACKS, 'forbidden'].includes(refused), refused === 'forbidden'));
@@ -487,7 +499,7 @@ export class Files {
         this.#port.warn('bad-file', 'sent something else than the file', from);
         return this.#scheduler.bad(file, chunk, from, monotonicMs());
       }
-      // Somebody may have stopped or attached it.
+      // The file may have been stopped or attached while the chunk was hashed.
       if (this.#loads.get(file) === load) await this.#writeChunk(load, chunk, pieces);
     } catch (cause) {
       this.#fail(file, cause);

@@ -1,4 +1,7 @@
-/** Stands for the files of a group until the first one comes. Then it loads the code for them. Shell. */
+/**
+ * A lazy proxy for the files of a group: it serves `attach` and `file`, and loads `files.ts` at the first use. I/O
+ * adapter.
+ */
 import { defer, EMPTY, from as eventually, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { optionsOf } from '../../base/argument-checks.ts';
@@ -14,31 +17,31 @@ import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './file-typ
 import type { FileSource } from './storage/file-store.ts';
 import { sourceOf } from './attach-source.ts';
 
-/** Files to delete, because their messages were taken back. */
+/** A file to delete, because its messages were taken back. */
 export interface Erasure {
   readonly file: string;
-  /** Those of its attachments in these messages. */
+  /** The keys of the file's attachments in those messages. */
   readonly keys: readonly string[];
-  /** Our user took one of them back. Otherwise, a file that this device attached stays. */
+  /** True if this user took one of the messages back. Otherwise, a file that this device attached stays. */
   readonly isOurs: boolean;
 }
 
 export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
-  /** Where the node keeps files. `undefined` if its database came without a directory. */
+  /** The node's directory, below which it stores files. `undefined` if its database came without one. */
   readonly dir: string | undefined;
-  /** Names the group on the disk. */
+  /** The name of the group's folder or database. */
   readonly group: string;
-  /** Whether a message has some. */
+  /** Whether any stored message has an attachment. */
   hasFiles(): boolean;
-  /** What is still to be deleted. Call `done` once it is gone. */
+  /** The files that have yet to be deleted. Call `done` once they are gone. */
   erasures(): { readonly files: readonly Erasure[]; done(): void };
-  /** Whether only messages that were taken back have it. */
+  /** Whether only messages that were taken back have the attachment. */
   isTakenBack(attachment: Attachment): boolean;
-  /** From now on there is something to close. */
+  /** Called when the files are opened, and so have to be closed with the group. */
   opened(): void;
 }
 
-/** In bytes. See `GroupOptions.files`. */
+/** The limits of `GroupOptions.files`, in bytes. */
 export interface FilesLimits {
   readonly load?: number;
   readonly quota?: number;
@@ -46,12 +49,12 @@ export interface FilesLimits {
   readonly keep?: number;
 }
 
-/** Our choice: a photo from a phone. */
+/** The default size up to which a file downloads automatically (our choice: a photo from a phone). */
 const LOADED_BYTES: number = 16 * 2 ** 20;
 
 const loadCode = /* @__PURE__ */ lazily(() => import('./files.ts'));
 
-/** Names the files of a group on the disk. The group keeps its name when it moves to another topic. */
+/** The name of a group's folder. It derives from the group's name, which a protocol upgrade does not change. */
 export function folderNameOf(group: string): string {
   return primitives().sha256Hex(new TextEncoder().encode(group)).slice(0, 32);
 }
@@ -62,9 +65,9 @@ export class GroupFiles {
   #files: Promise<Files> | undefined;
   /** Resolves when the deletions so far are over. Never rejects. */
   #deletions: Promise<void> | undefined;
-  /** Only the app opens them again. */
+  /** True after {@link close}. Only a call of the app opens the files again, and no member's request does. */
   #isClosed = false;
-  /** The app has opened the group, and something may still load from the last time. */
+  /** True if the app has opened the group, and the downloads of the last run have yet to be resumed. */
   #mayResume = false;
   /** The group has closed, or was left. */
   protected hasEnded = false;
@@ -76,7 +79,7 @@ export class GroupFiles {
   use({ keep, ...limits }: FilesLimits): void {
     this.#limits = { ...this.#limits, ...(keep !== undefined && { quota: keep }), ...limits };
     this.#mayResume = true;
-    // The group has its messages a moment later.
+    // The group's messages, which show whether it has files, are there a microtask later.
     void Promise.resolve().then(() => this.peersChanged());
   }
 
@@ -89,12 +92,12 @@ export class GroupFiles {
       if (value !== undefined && typeof value !== 'string')
         throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
     const checked = sourceOf(source);
-    // A later object of this group has its own index of the folder, and would never see the file.
+    // A reopened group has its own index of the folder, and would never see a file that this object adds.
     if (this.hasEnded) throw closed();
     return (await this.#open()).attach(checked, { name, type });
   }
 
-  /** @throws HearsayError `HEARSAY_BAD_DATA` */
+  /** Serves `Group.file`. @throws HearsayError `HEARSAY_BAD_DATA` */
   file(data: Attachment): GroupFile {
     const attachment = attachmentOf(data);
     if (attachment === undefined)
@@ -102,7 +105,7 @@ export class GroupFiles {
     const { file, size, name, type, key } = attachment;
     const open = async (): Promise<Files> => {
       const files = await this.#open();
-      // A member that has not updated may still have it.
+      // A member that runs an earlier release may still serve a taken-back file, so it is not requested.
       if (!files.isWhole(file) && this.#port.isTakenBack(attachment)) throw takenBack(file);
       return files;
     };
@@ -133,7 +136,7 @@ export class GroupFiles {
     };
   }
 
-  /** A new message came with files. Small ones spread at once, so that they are there when their author is not. */
+  /** Prefetches the small files of a new message, so that they are available when their author is offline. */
   received(data: unknown, by: PeerId): void {
     const small = attachmentsIn(data)
       .filter(({ size }) => size <= this.#loadedBytes)
@@ -159,14 +162,14 @@ export class GroupFiles {
     return this.#port.dir !== undefined && !this.#isClosed && !(await this.#open()).isWhole(file);
   }
 
-  /** A file for another group. @param mayLoad whether to load it if it is not all here */
+  /** Reads a file for another group. @param mayLoad whether to download it if it is incomplete */
   async lend(file: string, mayLoad: boolean): Promise<Blob | undefined> {
     if (this.#isClosed) return undefined;
     const files = await this.#open();
     return mayLoad || files.isWhole(file) ? files.blob(file, '') : undefined;
   }
 
-  /** Takes in a file of another group. @param isWanted may change meanwhile, by a take-back */
+  /** Stores a file from another group. @param isWanted checked before and after, since a take-back may intervene */
   async take(blob: Blob, isWanted: () => boolean): Promise<void> {
     if (this.#isClosed || !isWanted()) return;
     const files = await this.#open();
@@ -174,7 +177,9 @@ export class GroupFiles {
     if (!isWanted()) await files.delete(file, takenBack(file));
   }
 
-  /** This device sent a message with files. Those of other groups come over now, before a member asks for them. */
+  /**
+   * Call it when this device has sent a message. Files of other groups are copied now, before a member asks for them.
+   */
   sent(data: unknown): void {
     if (this.#port.dir === undefined || this.#isClosed) return;
     this.#open().then(
@@ -190,7 +195,7 @@ export class GroupFiles {
     if (this.#port.dir === undefined || this.#isClosed) return;
     const erasures = this.#port.erasures();
     if (erasures.files.length === 0) return erasures.done();
-    // Opening them erases, too.
+    // Opening the files also runs the deletions.
     const erased = this.#files?.then((files) => this.#erase(files)) ?? this.#open();
     erased.catch((cause: unknown) => this.#warnNotErased(cause));
   }
@@ -201,7 +206,7 @@ export class GroupFiles {
     await this.#deletions;
   }
 
-  /** From this call on, nobody gets them. The disk follows. */
+  /** Deletes taken-back files. They are unavailable from this call on, and leave the disk asynchronously. */
   #erase(files: Files): void {
     const erasures = this.#port.erasures();
     const unwanted = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
@@ -217,12 +222,12 @@ export class GroupFiles {
     this.#port.warn('not-saved', reason);
   }
 
-  /** The content of a file that is here. */
+  /** The content of a file, or `undefined` if this device does not have all of it. */
   async content(file: string): Promise<Uint8Array | undefined> {
     return this.#isClosed ? undefined : (await this.#open()).content(file);
   }
 
-  /** A member asks for a part of a file. */
+  /** Serves a member's chunk request. */
   asked(from: PeerId, request: Uint8Array, answer: (refused?: string) => void): void {
     if (this.#port.dir === undefined || this.#isClosed) return answer('forbidden');
     this.#open().then(
@@ -235,7 +240,7 @@ export class GroupFiles {
     return this.#limits.load ?? LOADED_BYTES;
   }
 
-  /** Somebody came or went. */
+  /** Call it when a member has come online or gone offline. */
   peersChanged(): void {
     const { dir, online, hasFiles } = this.#port;
     if (this.#mayResume && dir !== undefined && !this.#isClosed && online().length > 0) {

@@ -5,7 +5,7 @@ export function stopped(): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'Loading was stopped. Ask again to go on.' });
 }
 
-/** The fault is with what the app gave, and not with our disk. */
+/** The error for a source that cannot be read. The fault is with the app's input, and not with the node's disk. */
 export function unreadable(cause: unknown): HearsayError {
   if (cause instanceof HearsayError) return cause;
   const message = `The file to attach cannot be read: ${(cause as Error | undefined)?.message ?? String(cause)}`;

@@ -1,4 +1,4 @@
-/** Hashes and seals large data in Node. A chunk takes half a ms, so no thread is worth the way there. */
+/** SHA-256 and AES-256-GCM for file transfers in Node. A chunk takes half a ms, too little to hand to a thread. */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 
 const AES = 'aes-256-gcm';
@@ -15,7 +15,7 @@ export function hasAes(): boolean {
   return true;
 }
 
-/** @returns the sealed bytes, and the tag */
+/** @returns the ciphertext, and the authentication tag */
 export function sealAes(key: Uint8Array, nonce: Uint8Array, bytes: Uint8Array): Promise<readonly Uint8Array[]> {
   const cipher = createCipheriv(AES, key, nonce);
   const sealed = cipher.update(bytes);
@@ -23,7 +23,7 @@ export function sealAes(key: Uint8Array, nonce: Uint8Array, bytes: Uint8Array): 
   return Promise.resolve([sealed, cipher.getAuthTag()]);
 }
 
-/** @returns `undefined` if the tag does not fit */
+/** @returns the plaintext in pieces, or `undefined` if authentication fails */
 export function openAes(
   key: Uint8Array,
   nonce: Uint8Array,
@@ -33,7 +33,7 @@ export function openAes(
   if (left < 0) return Promise.resolve(undefined);
   const decipher = createDecipheriv(AES, key, nonce);
   const [opened, tag]: [Uint8Array[], Uint8Array[]] = [[], []];
-  // The sender may have cut anywhere, also within the tag.
+  // The sender may have split the transfer anywhere, also within the tag.
   for (const piece of pieces) {
     opened.push(decipher.update(piece.subarray(0, left)));
     tag.push(piece.subarray(left));

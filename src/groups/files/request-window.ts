@@ -1,46 +1,47 @@
 /**
- * How much to ask of one member at a time: enough to use the line, and so little that a chat message on it does not
- * wait. Pure.
+ * Congestion control for downloads from one member: the window of requested bytes is large enough to fill the link, and
+ * small enough that a chat message on it does not wait. Sans-I/O.
  *
- * From the answers we learn how fast the line is, and how long it takes at least. What it brings in that time and a
- * little more is what we ask for. Only the best answers count, since a late one may just mean that a device was busy.
- * (The idea is that of BBR, the congestion control of TCP by Cardwell and others, 2016.)
+ * The window is the bandwidth-delay product plus a short queue, as in BBR (Cardwell and others, 2016). Bandwidth and
+ * delay are the best values among recent responses, since a late one may only mean that a device was busy.
  */
 
-/** How long the queue on the line may be, in ms (our choice: nobody notices). */
+/** The queueing delay that a download may add to the link, in ms (our choice: imperceptible). */
 const QUEUE_MS = 30;
-/** Bytes of one question, at least and at most. The least takes 65 ms on a line of 1 Mbit/s. */
+/** The bounds on the bytes of one request. The smallest takes 65 ms on a link of 1 Mbit/s. */
 const MIN_REQUEST_BYTES: number = 8 * 1024;
 const MAX_REQUEST_BYTES: number = 256 * 1024;
-/** A small question counts as this much: at most 512 are open, and small pictures still use the line (our choice). */
+/**
+ * A small request counts as this many bytes: at most 512 are open, and small images still fill the link (our choice).
+ */
 const COUNTED_BYTES: number = 2 * 1024;
-/** Questions that share the window. */
+/** The number of requests into which the window is divided. */
 const REQUESTS_PER_WINDOW = 4;
 const FIRST_WINDOW: number = REQUESTS_PER_WINDOW * MIN_REQUEST_BYTES;
-/** Two questions, or the line would rest between them. */
+/** The smallest window has two requests, or the link would idle between them. */
 const MIN_WINDOW: number = 2 * MIN_REQUEST_BYTES;
-/** A crash may lose this much (our choice: half a percent of a film). */
+/** The largest window, which is as much as a crash may lose (our choice: half a percent of a video). */
 const MAX_WINDOW: number = REQUESTS_PER_WINDOW * MAX_REQUEST_BYTES;
 /**
- * Over a friend who carries. Such links begin fast, and then slow down to 128 KiB a second. By then, a larger window
- * would block them for seconds.
+ * The largest window on a relayed link. Such links start fast, and are then throttled to 128 KiB a second, at which a
+ * larger window would block them for seconds.
  */
 const RELAYED_WINDOW: number = 3 * MIN_REQUEST_BYTES;
-/** How many times more slowly the window grows once there was a queue. */
+/** The factor by which the window's growth slows once a queue has formed. */
 const GROWTH_DIVISOR = 4;
-/** Answers count for one to two of these times, in ms: a phone that leaves the house has another line. */
+/** A sample counts for one to two of these periods, in ms: a phone that leaves the house has another network. */
 const SAMPLE_PERIOD_MS = 3_000;
 
-/** The best answers of a while. */
+/** The highest bandwidth and the lowest delay of one sample period. */
 interface Best {
   bytesPerMs: number;
   waitMs: number;
 }
 
 export class RequestWindow {
-  /** Since when the member is online. */
+  /** When the member came online, in ms. */
   sinceMs: number | undefined;
-  /** A friend carries the link. */
+  /** True if the link to the member goes through a relay. */
   isRelayed = false;
   #window = FIRST_WINDOW;
   #askedBytes = 0;
@@ -48,31 +49,31 @@ export class RequestWindow {
   #now: Best = { bytesPerMs: 0, waitMs: Infinity };
   #before: Best = this.#now;
   #sinceMs = -Infinity;
-  /** There was a queue, once, and for the last answer. */
+  /** Whether a queue has ever formed, and whether the last response was delayed by one. */
   #isFull = false;
   #isLate = false;
 
-  /** How many bytes to ask for now, at most. 0: wait for an answer. */
+  /** The most bytes to request now. 0 means that the window is full. */
   get room(): number {
     const window = this.isRelayed ? Math.min(this.#window, RELAYED_WINDOW) : this.#window;
     const bytes = Math.min(MAX_REQUEST_BYTES, Math.max(MIN_REQUEST_BYTES, Math.floor(window / REQUESTS_PER_WINDOW)));
     return this.#askedBytes === 0 || this.#askedBytes + bytes <= window ? bytes : 0;
   }
 
-  /** @returns for {@link got}: the bytes that came before this question */
+  /** Counts a request against the window. @returns the bytes received so far, to pass to {@link got} */
   asked(bytes: number): number {
     this.#askedBytes += roomFor(bytes);
     return this.#gotBytes;
   }
 
-  /** An answer begins to come. @param waitedMs since we asked */
+  /** Notes the first piece of a response. @param waitedMs the time since the request */
   began(waitedMs: number): void {
     this.#now.waitMs = Math.min(this.#now.waitMs, waitedMs);
     this.#isLate = waitedMs - this.#waitMs > QUEUE_MS;
     this.#isFull ||= this.#isLate;
   }
 
-  /** A whole answer is here. @param tookMs since we asked */
+  /** Notes a complete response, and adapts the window. @param tookMs the time since the request */
   got(bytes: number, bytesBefore: number, tookMs: number, nowMs: number): void {
     this.ended(bytes);
     this.#gotBytes += bytes;
@@ -84,12 +85,12 @@ export class RequestWindow {
     this.#now.bytesPerMs = Math.max(this.#now.bytesPerMs, (this.#gotBytes - bytesBefore) / Math.max(1, tookMs));
     const bytesPerMs = Math.max(this.#now.bytesPerMs, this.#before.bytesPerMs);
     const fits = bytesPerMs * (this.#waitMs + QUEUE_MS);
-    // At first it doubles with each round trip.
+    // Slow start: until a queue forms, the window doubles with each round trip.
     const more = this.#isLate ? 0 : this.#window + (this.#isFull ? bytes / GROWTH_DIVISOR : bytes);
     this.#window = Math.min(MAX_WINDOW, Math.max(MIN_WINDOW, fits, more));
   }
 
-  /** No answer comes. */
+  /** Frees the window's share of a request that has ended. */
   ended(bytes: number): void {
     this.#askedBytes -= roomFor(bytes);
   }

@@ -1,4 +1,4 @@
-/** Reads a source chunk by chunk, and finds out what the file is called. */
+/** Reads an attached source chunk by chunk, and computes the file's content address. */
 import { hash } from '#ciphers';
 import { concat } from '../../base/util/concat.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -9,7 +9,7 @@ import type { FileSource } from './storage/file-store.ts';
 import { unreadable } from './io-errors.ts';
 import { badSource, viewOf } from './attach-source.ts';
 
-/** The hashes of a file that somebody reads from its beginning to its end. */
+/** Builds the hash list of a file whose chunks are added in order. */
 export class HashList {
   readonly #hashes: Uint8Array[] = [];
   #size = 0;
@@ -21,7 +21,10 @@ export class HashList {
     this.#hashes.push(await hash(chunk));
   }
 
-  /** @returns the name of the file, and its hashes @throws HearsayError `HEARSAY_BAD_DATA` if it is empty */
+  /**
+   * @returns the file's content address and hash list
+   * @throws HearsayError `HEARSAY_BAD_DATA` if it is empty
+   */
   async end(): Promise<{ readonly file: string; readonly hashes: Uint8Array }> {
     if (this.#size === 0) throw badSize('HEARSAY_BAD_DATA', 0);
     const hashes = concat(this.#hashes);
@@ -39,8 +42,8 @@ function badSize(code: 'HEARSAY_BAD_DATA' | 'HEARSAY_TOO_LARGE', value: number):
 }
 
 /**
- * Cuts the content into chunks, each in pieces. They hold until the next one is asked for.
- * @throws HearsayError `HEARSAY_BAD_DATA` if the source fails, or gives something else than bytes
+ * Splits the content into chunks, each in pieces, which are valid until the next chunk is requested.
+ * @throws HearsayError `HEARSAY_BAD_DATA` if the source fails, or yields anything but bytes
  */
 export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGenerator<readonly Uint8Array[]> {
   let pieces: Uint8Array[] = [];
@@ -53,7 +56,7 @@ export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGener
       pieces = [];
       length = 0;
     }
-    // A copy, since the source may put its next piece into the same buffer.
+    // The rest is copied, since the source may reuse its buffer for the next piece.
     if (rest.length > 0) pieces.push(new Uint8Array(rest));
     length += rest.length;
   }

@@ -1,39 +1,43 @@
 /**
- * Seals and opens parcels, each with a key of its own that the asker made. The asker and the giver use AES-256-GCM,
- * unless one of them is a page on http, whose browser gives it no cipher. ChaCha20-Poly1305 is faster there.
+ * Encrypts each response to a chunk request with a one-time key that the requester has drawn. The cipher is
+ * AES-256-GCM, unless one side is a page on plain HTTP, which has no WebCrypto. ChaCha20-Poly1305 is faster there.
  */
 import { hasAes, openAes, sealAes } from '#ciphers';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 
-/** Forms of a parcel. */
+/** The ciphers, by their `form` on the wire. */
 const AES = 0;
 const CHACHA = 1;
 
 export const KEY_BYTES = 32;
-/** Follows the content. */
+/** The size of the authentication tag, which follows the ciphertext. */
 export const TAG_BYTES = 16;
-/** Each key seals once. */
+/** Each key encrypts only once, so a fixed nonce is safe. */
 const NONCE = new Uint8Array(12);
 const NONE = new Uint8Array(0);
 
-/** The form in which we like to get parcels. */
+/** The cipher that this device requests. */
 export function preferredCipher(): number {
   return hasAes() ? AES : CHACHA;
 }
 
-/** @param wish of the asker @returns the form, and the sealed bytes */
+/**
+ * Encrypts a response.
+ * @param preferred the requester's cipher
+ * @returns the cipher used, and the ciphertext
+ */
 export async function seal(
   preferred: number,
   key: Uint8Array,
   bytes: Uint8Array,
 ): Promise<readonly [number, readonly Uint8Array[]]> {
   if (preferred === AES && hasAes()) return [AES, await sealAes(key, NONCE, bytes)];
-  // A copy, since the sealed bytes are lent, and leave in several messages.
+  // The ciphertext is in a borrowed buffer, and leaves in several messages, so it is copied.
   return [CHACHA, [primitives().seal(key, NONCE, bytes, NONE).slice()]];
 }
 
-/** @returns `undefined` if somebody else has sealed them */
+/** Decrypts a response. @returns `undefined` if authentication fails */
 export async function open(
   form: number,
   key: Uint8Array,

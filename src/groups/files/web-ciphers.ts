@@ -1,6 +1,6 @@
 /**
- * The same as node-ciphers.ts in a browser, whose own cryptography is 20 times faster than ours. Pages on http do not
- * get it.
+ * SHA-256 and AES-256-GCM for file transfers in a browser, by WebCrypto, which is 20 times faster than JavaScript.
+ * Pages on plain HTTP do not have it. node-ciphers.ts has the same exports.
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';

@@ -1,4 +1,4 @@
-/** Edits and take-backs of own messages that `history` lacks, or that are in no log yet. */
+/** Edits and take-backs of the user's messages that `history` does not list, or that are in no log yet. */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
@@ -9,7 +9,7 @@ import { idOf, isTakeBack } from '../messages/log.ts';
 import type { MessageChange, Entry } from '../messages/log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/** A message that still waits to be said is in no log, so no take-back would erase it. */
+/** Deletes a pending message and its files. It is in no log yet, so no take-back would erase it. */
 export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, origin: string): void {
   const all = pendingCopiesIn(group);
   const dropped = all.filter((one) => one.origin === origin);
@@ -20,7 +20,8 @@ export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, o
 }
 
 /**
- * Names a message of our user that is stored beyond `latest`. A take-back may also name a pruned one, by its id alone.
+ * Builds the edit or take-back of a message of this user that is stored beyond `latest`. A take-back may also name a
+ * pruned message, by its id alone.
  * @returns `undefined` for any other id, and for a message that is taken back already
  */
 export function changeOutsideHistory(

@@ -6,7 +6,7 @@ import type { GroupOptions, Message } from '../group.ts';
 import type { History } from './history.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** Messages that `showOlder` shows (our choice: a few screens). */
+/** The default number of messages that `showOlder` adds (our choice: a few screens). */
 const OLDER = 100;
 
 export class HistoryView<T> {
@@ -19,14 +19,14 @@ export class HistoryView<T> {
     return this.#list$;
   });
   #isListing = false;
-  /** The app has said how much it wants to see. */
+  /** True once the app has opened the group, and so has chosen how many messages to show. */
   #isOpened = false;
 
   constructor(history: History<T>) {
     this.history = history;
   }
 
-  /** The subjects behind its streams, which the handle completes when it ends. */
+  /** The subjects behind `messages$` and `history$`, which the handle completes when it ends. */
   get subjects(): readonly [messages: Subject<Message<T>>, lists: Subject<readonly Message<T>[]>] {
     return [this.#new, this.#list$];
   }
@@ -34,7 +34,7 @@ export class HistoryView<T> {
   /** Applies the options with which the app opens the group, perhaps not for the first time. */
   use({ schema, latest }: Pick<GroupOptions<T>, 'schema' | 'latest'>): void {
     if (schema !== undefined) this.show(this.history.reread({ schema }));
-    // Another part of the app may rely on all of it.
+    // A second opener never shortens the history, because the first may rely on all of it.
     if (latest === undefined || !this.#isOpened) this.history.showOlder(latest);
     this.#isOpened = true;
     this.listSoon();
@@ -59,7 +59,9 @@ export class HistoryView<T> {
     if (message !== undefined) this.#new.next(message);
   }
 
-  /** Once for everything that comes together, and only if somebody looks: a list of 10,000 messages takes a while. */
+  /**
+   * Emits `history$` at most once a microtask, and only to subscribers: a list of 10,000 messages is costly to build.
+   */
   listSoon(): void {
     if (this.#isListing || !this.#list$.observed) return;
     this.#isListing = true;

@@ -1,6 +1,7 @@
 /**
- * The messages of a group as the app sees them: in order, with names, without muted people and without data that do not
- * fit the schema.
+ * The materialised view of a group's log that the app sees: messages in causal order, with their senders, and with
+ * edits and take-backs applied. It omits muted people and data that fail the schema. docs/protocol/messages.md has the
+ * rules.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { PeerId } from '../../base/ids.ts';
@@ -24,7 +25,7 @@ import { schemaCode } from '../api/schema-loader.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** Something that we wrote alone, before we joined the group. It waits until we can say it here. */
+/** A message that the user wrote in a private group, before joining this one. It waits to be appended here. */
 export interface PendingMessage {
   readonly key: string;
   readonly data: unknown;
@@ -32,7 +33,7 @@ export interface PendingMessage {
   /** See {@link Entry.origin}. */
   readonly origin?: string | undefined;
   readonly changes?: Entry['changes'];
-  /** The device that last edited it. */
+  /** The device that last edited the message. */
   readonly editedBy?: PeerId | undefined;
 }
 
@@ -42,11 +43,11 @@ interface Stored<T> {
   readonly isNew: boolean;
   /** See {@link CausalOrder.rankOf}. */
   rank: number;
-  /** The app has got it. */
+  /** The message has been emitted to the app. */
   isShown: boolean;
-  /** The app knows that it is invalid. */
+  /** The app has had an `invalid` event for this message. */
   isReported: boolean;
-  /** `undefined` if it is not to be shown. */
+  /** The message as the app sees it, or `undefined` if it is hidden. */
   message: Message<T> | undefined;
   isDropped: boolean;
 }
@@ -57,35 +58,35 @@ export class History<T> {
   readonly #senders: Senders;
   readonly #report: (event: GroupEvent) => void;
   readonly #stored = new Map<string, Stored<T>>();
-  /** The app has got them before the group moved. */
+  /** The ids of messages that were emitted before the group's upgrade, and must not be emitted again. */
   #seen: ReadonlySet<string> = new Set();
   #schema: StandardSchemaV1<unknown, T> | undefined;
   #order = new CausalOrder();
-  /** What the app may see, in order, and some dropped ones. */
+  /** The visible messages in order. Dropped ones stay in it until `#tidy` runs. */
   #list: Stored<T>[] = [];
   #droppedInList = 0;
-  /** A copy for the app, made when it looks. */
+  /** The cached value of {@link messages}, or `undefined` after a change. */
   #shown: readonly Message<T>[] | undefined;
   readonly #changes = new ChangeIndex();
   #receipts = new Receipts(undefined);
   readonly #copies = new Copies((one, other) => this.#senders.personOf(one) === this.#senders.personOf(other));
-  /** The highest number of each author that has come, shown or not. */
+  /** The highest number that has arrived from each author, shown or not. */
   readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
-  /** In order. */
+  /** The pending messages of {@link setPending}, in order. */
   #pending: Stored<T>[] = [];
   readonly #older = new OlderMessages();
-  /** Came later than those around them, which nobody has looked at yet. They show when somebody does. */
+  /** Late arrivals that sort among the older messages that are not shown yet. {@link showOlder} lists them. */
   #early: Stored<T>[] = [];
-  /** The history begins with this rank; `undefined` until somebody looks. */
+  /** The rank at which the visible history begins. `undefined` until the app has opened the group. */
   #fromRank: number | undefined;
 
-  /** @param name of our user */
+  /** @param name the display name of this device's user */
   constructor(our: PeerId, name: string, report: (event: GroupEvent) => void) {
     this.#senders = new Senders(our, name);
     this.#report = report;
   }
 
-  /** The same array until something changes. */
+  /** The visible messages in order. It is the same array until something changes. */
   get messages(): readonly Message<T>[] {
     if (this.#shown === undefined) {
       this.#tidy();
@@ -99,12 +100,12 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** The shown messages of other people whose entries fit, in order. */
+  /** The visible messages of other people whose entries pass the test, in order. */
   othersWhere(fits: (entry: Entry) => boolean): readonly Message<T>[] {
     return this.messages.filter(({ from }, i) => !from.me && fits(this.#list[i]!.entry));
   }
 
-  /** Whether something of {@link setPending} is still to be said. */
+  /** Whether a message of {@link setPending} has yet to be appended to the log. */
   get hasPending(): boolean {
     return this.#pending.length > 0;
   }
@@ -118,8 +119,8 @@ export class History<T> {
   }
 
   /**
-   * Forgets all messages: another group takes the place of this one.
-   * @param hasMoved the same ones come again
+   * Forgets all messages, because another group replaces this one.
+   * @param hasMoved true for a protocol upgrade, after which the same messages arrive again
    */
   clear(hasMoved: boolean = false): void {
     const shown = [...this.#stored.values()].filter(({ isShown }) => isShown);
@@ -144,7 +145,7 @@ export class History<T> {
   }
 
   /**
-   * All that is on disk. It stays there until somebody looks.
+   * Takes all stored entries. Those before the visible history are not decoded until {@link showOlder} needs them.
    * @returns messages that can be shown for the first time, in order
    */
   restore(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
@@ -152,14 +153,14 @@ export class History<T> {
     const unknown = this.#stored.size === 0 ? entries : entries.filter((entry) => !isKnown(entry));
     this.#count(entries);
     const from = this.#fromRank;
-    // Not to be read for that, as long as nobody looks.
+    // Reading `order` decodes an entry from disk, so no entry is filtered before the app opens the group.
     const shown = from === undefined ? [] : unknown.filter(({ order }) => order >= from);
     this.#older.clear();
     this.#older.add(from === undefined ? unknown : unknown.filter(({ order }) => order < from));
     return this.add(shown, isNew);
   }
 
-  /** Shows messages from before the first one, up to this many. They are no news. */
+  /** Prepends up to this many older messages to the history. They are not emitted as new. */
   showOlder(count: number = Infinity): void {
     const taken: Stored<T>[] = [];
     const take = (entry: Entry): void => {
@@ -175,7 +176,7 @@ export class History<T> {
     while (taken.length < count) {
       const entry = this.#older.takeNewest((one) => this.#order.rankFor(one));
       if (entry === undefined) break;
-      // A change comes after what it changes, so it is here before.
+      // A change sorts after its target, so going backwards it is indexed before the target is read.
       this.#changes.add(entry);
       take(entry);
       this.#fromRank = this.#order.rankOf(entry);
@@ -185,11 +186,11 @@ export class History<T> {
     this.#early = early.filter((stored) => this.#isEarly(stored));
     this.#insert([...taken, ...early.filter((stored) => !this.#isEarly(stored))]);
     this.#refreshCopies(taken.map(({ id }) => id));
-    // Also if it is no other list: now there are none left.
+    // The array is renewed even if its content is the same, since `hasOlder` may have changed.
     this.#shown = undefined;
   }
 
-  /** The app has seen these messages of ours, so they stay in sight until {@link add} brings each of them. */
+  /** Sets the pending messages. The app has seen them, so each stays visible until {@link add} brings its entry. */
   setPending(pending: readonly PendingMessage[]): void {
     this.#drop(this.#pending.splice(0));
     this.#pending = pending.map(({ key, data, at, origin, changes }) => {
@@ -209,7 +210,7 @@ export class History<T> {
     this.#insert(this.#pending.filter((stored) => this.#read(stored)));
   }
 
-  /** @returns messages that can be shown for the first time, in order */
+  /** Adds entries that have just been stored. @returns messages that can be shown for the first time, in order */
   add(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
     const [read, added]: [Stored<T>[], string[]] = [[], []];
     const changed = entries.flatMap((entry) => this.#changes.add(entry) ?? []);
@@ -231,17 +232,17 @@ export class History<T> {
     return firstShown(read.filter(({ message }) => message !== undefined).sort(inOrder));
   }
 
-  /** How an edit or a take-back names a message. `undefined` unless our user wrote it, and it shows. */
+  /** How an edit or a take-back names a message. `undefined` unless this user wrote the message, and it is visible. */
   targetOf(id: string): Omit<MessageChange, 'isTakenBack'> | undefined {
     const stored = this.#stored.get(id);
     if (stored?.message?.from.me !== true) return undefined;
     const { number, origin, signed } = stored.entry;
-    // One that waits gets another id when it is said.
+    // A pending message gets another id when it is appended, so a change names its origin.
     if (number === 0) return origin === undefined ? undefined : { id: origin };
     return { id, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
   }
 
-  /** What the disk has of {@link addReceipt}. */
+  /** Restores the saved value of {@link receipts}. */
   restoreReceipts(saved: unknown): void {
     this.#receipts = new Receipts(saved);
   }
@@ -251,7 +252,7 @@ export class History<T> {
     return this.#receipts.all;
   }
 
-  /** A person has our user's messages up to these numbers. @returns whether that is news */
+  /** Notes that a person has this user's messages up to these numbers. @returns whether any number rose */
   addReceipt(id: PeerId, numbers: ReceiptNumbers): boolean {
     const person = this.#senders.personOf(id);
     if (person === undefined || person.devices.includes(this.#senders.self.id)) return false;
@@ -273,12 +274,12 @@ export class History<T> {
     const dropped = entries.flatMap(({ author, number }) => this.#stored.get(idOf(author, number)) ?? []);
     this.#drop(dropped);
     for (const { entry } of dropped) this.#refresh(this.#changes.drop(entry) ?? '');
-    // Nobody can scroll to them any more.
+    // Without older messages, the app cannot scroll to the late arrivals, so they are listed now.
     if (this.#early.length > 0 && !this.hasOlder) this.showOlder(0);
   }
 
   /**
-   * The people, their names, the muted ones or the schema changed.
+   * Rebuilds the view after the people, their names, the muted ones or the schema changed.
    * @returns messages that can be shown for the first time, in order
    */
   reread({
@@ -296,14 +297,16 @@ export class History<T> {
     return firstShown(this.#list);
   }
 
-  /** A message that nobody keeps; `undefined` if it is not to be shown. */
+  /**
+   * An ephemeral message as the app sees it. `undefined` if its sender is unknown or muted, or its data are invalid.
+   */
   ephemeral({ author, number, data }: EphemeralMessage, at: number): Message<T> | undefined {
     const from = this.#senders.get(author);
     const value = from && this.#validated(data, from.id);
     return value && { id: `${author}/now/${number}`, from: from!, data: value.data, at, isNew: true, kept: false };
   }
 
-  /** Whether data fit the schema, and what to send of them. */
+  /** Validates outgoing data against the schema, and returns the value to send. */
   checkToSend(data: unknown, schema: StandardSchemaV1 | undefined = this.#schema): CheckedToSend {
     return guarded(() =>
       schema === undefined ? { ok: true, value: data, toSend: data } : schemaCode!.checkToSend(schema, data),
@@ -325,7 +328,7 @@ export class History<T> {
     this.#copies.add(entry);
     if (entry.origin !== undefined && this.#senders.get(entry.author)?.me === true)
       stored.isShown ||= this.#pending.some((one) => one.entry.origin === entry.origin);
-    // The app has had it, as another copy or as the original of a fork.
+    // A message is not emitted again if the app has had it as another copy, or as the original of a fork.
     stored.isShown ||= this.#copies.affectedBy(id, entry).some((other) => {
       const known = this.#stored.get(other);
       return (
@@ -340,14 +343,14 @@ export class History<T> {
     for (let i = 0; i < entries.length; i += 1) {
       const { author, number } = entries[i]!;
       const next = entries[i + 1];
-      // A start passes all that is stored, so only the last of a run is looked up.
+      // A start passes all stored entries, so only the last of an author's run is looked up.
       if (next?.author === author && next.number > number) continue;
       if (number > (this.lastNumbers.get(author) ?? 0)) this.lastNumbers.set(author, number);
     }
   }
 
   #refreshCopies(ids: readonly string[]): void {
-    // Another device of ours may have said what waits here.
+    // Another device of this user may have appended a message that is pending here.
     if (this.#pending.length > 0) {
       const origins = new Set<string | undefined>(ids.map((id) => this.#stored.get(id)?.entry.origin ?? id));
       for (const { id, entry } of this.#pending) if (origins.has(entry.origin)) this.#refresh(id);
@@ -364,7 +367,7 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** Whether there are others after it that do not show yet. */
+  /** Whether the message sorts before the visible history, among older messages that are not shown yet. */
   #isEarly({ rank, entry }: Stored<T>): boolean {
     return this.#older.lines.size > 0 && entry.number > 0 && rank < (this.#fromRank ?? -Infinity);
   }
@@ -375,7 +378,7 @@ export class History<T> {
     return read.filter((stored) => !this.#isEarly(stored));
   }
 
-  /** Something else is known of a message than when we read it. */
+  /** Rebuilds one message after an edit, a take-back, a copy or a receipt for it came or went. */
   #refresh(id: string): void {
     const stored = this.#stored.get(id);
     if (stored === undefined) return;
@@ -386,12 +389,12 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** @returns whether the app may see it */
+  /** Computes the rank and the `message` of a stored entry. @returns whether the app may see it */
   #read(stored: Stored<T>): boolean {
     const { id, entry, isNew, isReported } = stored;
     const { author, data, at, order, seenAt = at } = entry;
     stored.rank = entry.number === 0 ? at : this.#order.rankOf(entry);
-    // Nobody has let us in yet, and what we wrote before is there already.
+    // Pending messages are visible before this device is admitted, when it is no known sender yet.
     const from = this.#senders.get(author) ?? (entry.number === 0 ? this.#senders.self : undefined);
     stored.message = undefined;
     if (from === undefined || !isForReaders(entry)) return false;
@@ -405,8 +408,8 @@ export class History<T> {
     const value = changed ?? this.#validated(data, isReported ? undefined : from.id);
     stored.isReported ||= value === undefined;
     if (value !== undefined)
-      // A clock that was ahead shows in the order, but nobody has to read a date in the future. With the first rules,
-      // the order is made of times, and knows better than the message.
+      // A clock that was ahead affects the order, but `at` never shows a future date. Under v1 the rank is a time, and
+      // more reliable than the message's own.
       stored.message = {
         id,
         from,
@@ -420,7 +423,7 @@ export class History<T> {
     return value !== undefined;
   }
 
-  /** Puts messages in their places. Nearly always that is the end. */
+  /** Inserts messages into the sorted list. Nearly always they belong at its end. */
   #insert(read: Stored<T>[]): void {
     if (read.length === 0) return;
     read.sort(inOrder);
@@ -431,7 +434,7 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** Whether it is the next message that {@link setPending} has shown already. */
+  /** If the entry is the appended form of a pending message, drops that message. @returns whether it was */
   #isAwaited({ author, data, origin }: Entry): boolean {
     const isCopy = ({ entry }: Stored<T>, i: number): boolean =>
       origin === undefined ? i === 0 && isSame(entry.data, data) : origin === entry.origin;
@@ -440,7 +443,10 @@ export class History<T> {
     return index >= 0;
   }
 
-  /** They leave the list when the app looks, or when they are most of it. So a full group costs no more for each. */
+  /**
+   * Marks messages as dropped. They leave the list at the app's next read, or when they are more than half of it, so
+   * eviction in a full group takes amortised constant time.
+   */
   #drop(dropped: readonly Stored<T>[]): void {
     if (dropped.length === 0) return;
     for (const stored of dropped) {
@@ -459,7 +465,7 @@ export class History<T> {
     this.#droppedInList = 0;
   }
 
-  /** @param author to report, if the data are invalid */
+  /** Applies the schema. @param author the person to name in an `invalid` event. `undefined` reports nothing */
   #validated(data: unknown, author: PeerId | undefined): { readonly data: T } | undefined {
     const checked = guarded<Validated>(() =>
       this.#schema === undefined ? { ok: true, value: data } : validate(this.#schema, data),
@@ -475,7 +481,7 @@ function isForReaders(entry: Entry): boolean {
   return entry.changes === undefined && entry.takeBack === undefined && !isUpgradeNotice(entry);
 }
 
-/** A schema that answers with a promise is no reason to lose an event. */
+/** Turns an exception, such as that for an asynchronous schema, into a failed check, so that no event is lost. */
 function guarded<V>(check: () => V): V | { readonly ok: false; readonly reason: string } {
   try {
     return check();
@@ -490,7 +496,9 @@ function firstShown<T>(read: readonly Stored<T>[]): readonly Message<T>[] {
   return first.map(({ message }) => message!);
 }
 
-/** By place, then by what the authors' clocks said, then by author and number: the same everywhere. */
+/**
+ * The total order of messages, equal at all members: by rank, then by the authors' clocks, then by author and number.
+ */
 function inOrder<T>(a: Stored<T>, b: Stored<T>): number {
   return a.rank - b.rank || timeOfTie(a.entry) - timeOfTie(b.entry) || (a.id < b.id ? -1 : 1);
 }

@@ -1,17 +1,20 @@
-/** Stored messages that nobody has looked at yet. Whoever scrolls up gets the newest of them first. Pure. */
+/**
+ * The stored messages before the visible history. A k-way merge yields them newest first, as the app scrolls up.
+ * Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from '../messages/log.ts';
 import { timeOfTie } from '../messages/message-order.ts';
 
 export class OlderMessages {
-  /** By number. Each author's messages are in the order of the group, too. */
+  /** Each author's messages, sorted by number, which is also their order in the group. */
   readonly lines: Map<PeerId, Entry[]> = new Map<PeerId, Entry[]>();
 
   clear(): void {
     this.lines.clear();
   }
 
-  /** @param entries those of one author by their numbers */
+  /** @param entries each author's must be sorted by number */
   add(entries: readonly Entry[]): void {
     let [author, line]: [PeerId | undefined, Entry[]] = [undefined, []];
     for (const entry of entries) {
@@ -23,7 +26,7 @@ export class OlderMessages {
     }
   }
 
-  /** Takes out the newest one. Only one message of each author has to be read for that. */
+  /** Removes and returns the newest message. It decodes only one message of each author. */
   takeNewest(rankOf: (entry: Entry) => number): Entry | undefined {
     let [newest, newestRank]: [Entry | undefined, number] = [undefined, -Infinity];
     for (const line of this.lines.values()) {
@@ -37,14 +40,14 @@ export class OlderMessages {
     return newest;
   }
 
-  /** The newest of each author come first. */
+  /** Removes and returns all messages, each author's newest first. */
   takeAll(): readonly Entry[] {
     const all = [...this.lines.values()].flatMap((line) => line.reverse());
     this.clear();
     return all;
   }
 
-  /** It is gone from the disk. */
+  /** Forgets a message that is no longer stored. */
   drop({ author, number }: Pick<Entry, 'author' | 'number'>): void {
     const line = this.lines.get(author);
     if (line === undefined) return;

@@ -17,16 +17,16 @@ import { isRecord } from '../sync/summaries.ts';
 
 /** The number of the last message that the user has read, by the start of its author's id. */
 type Marks = Readonly<Record<string, number>>;
-/** A choice for all devices. The higher version wins, and at equal ones muting does. */
+/** A mute that applies on all of the user's devices. The higher version wins, and at equal versions muting does. */
 type Mute = readonly [isMuted: boolean, version: number];
 type Values = Readonly<Record<string, unknown>>;
 
-/** The part that all devices of the user share. */
+/** The state that all devices of the user replicate. */
 export interface PersonalState {
   readonly read: Marks;
-  /** See `Personal.#baseline`. `null` until this device knows it. */
+  /** The marks at the time when the user joined (`PersonalStore.#baseline`). `null` until this device knows them. */
   readonly baseline: Marks | null;
-  /** Receipts: by person, the last number that the person has of each of our devices. */
+  /** Receipts: by person, the last number that the person has from each of this user's devices. */
   readonly got: Values;
   readonly mutes: Readonly<Record<PeerId, Mute>>;
 }
@@ -49,8 +49,9 @@ export class PersonalStore<T> {
   #shell!: GroupShell;
   #marks: Marks | undefined;
   /**
-   * The history from before the user joined, which is not unread. Devices merge it by the lowest number, so one that
-   * joins late does not mark what is unread on the others. `null` on a device that waits for that of a sibling.
+   * Marks the history from before the user joined, which is not unread. Devices merge it by the lowest number, so one
+   * that joins late does not mark messages that are unread on the others. `null` while this device waits for the
+   * baseline of another device of the user.
    */
   #baseline: Marks | null = {};
   #mutes: PersonalState['mutes'] = {};
@@ -74,8 +75,8 @@ export class PersonalStore<T> {
   }
 
   /**
-   * Sets the first marks, if there are none.
-   * @param entries all that is stored, each author's by number
+   * Sets the first read marks, if there are none.
+   * @param entries all stored entries, each author's sorted by number
    * @param isMember `false` for a device that has yet to get the membership log
    */
   begin(entries: readonly Entry[], isMember: boolean = true): void {
@@ -85,7 +86,7 @@ export class PersonalStore<T> {
     const marks = Object.fromEntries(entries.filter(isRead).map(({ author, number }) => [keyOf(author), number]));
     if (rank !== Infinity) this.#marks = marks;
     else [this.#marks, this.#baseline] = [{}, entries.length > 0 || isMember ? marks : null];
-    // If this fails, the next start computes them again.
+    // If this write fails, the next start computes the marks again.
     this.#save().catch(() => undefined);
   }
 
@@ -116,14 +117,14 @@ export class PersonalStore<T> {
     if (isEverywhere) this.#changes.next();
   }
 
-  /** A member says which messages it has. */
+  /** Notes a member's delivery receipt. */
   receiveReceipt(device: PeerId, data: unknown): void {
     const { history } = this.#port;
     const person = history.personOf(device);
     if (person !== undefined && history.addReceipt(person.id, numbersOf(data))) this.#hasUnsavedReceipts = true;
   }
 
-  /** Saves new receipts. Call it now and then. Members repeat them at the next link, so a failure loses nothing. */
+  /** Saves new receipts. Call it periodically. Members repeat receipts at the next link, so a failure loses nothing. */
   save(): void {
     if (!this.#hasUnsavedReceipts) return;
     this.#hasUnsavedReceipts = false;
@@ -137,7 +138,7 @@ export class PersonalStore<T> {
     return { ...marks, got: Object.keys(got).length > MAX_RECEIPT_DEVICES ? {} : got, mutes: this.#mutes };
   }
 
-  /** Takes in the {@link state} of another device of our user. */
+  /** Merges the {@link state} of another device of this user. */
   async merge(state: unknown): Promise<void> {
     const { read, baseline, got, mutes } = isRecord(state) ? state : ({} as Values);
     for (const [person, numbers] of entriesOf(got))
@@ -184,7 +185,10 @@ export class PersonalStore<T> {
     return true;
   }
 
-  /** @param choose runs inside the commit, since another call may come first. Without a version, a choice is local */
+  /**
+   * Mutes or unmutes people. A choice without a version applies only on this device.
+   * @param choose runs inside the commit, since another call may change the mutes first
+   */
   async #setMutes(
     choose: (mutes: PersonalState['mutes']) => readonly (readonly [PeerId, boolean, number | undefined])[],
   ): Promise<void> {

@@ -15,17 +15,17 @@ import { listOf } from './wire.ts';
 
 /** The name of the replica that fills holes. */
 export const APP_HOLES = 'app-holes';
-/** The key of the newest revoked entries, for agents that did not run at the time. */
+/** The key of the newest revoked entries, which are saved for agents that did not run at the time. */
 const REVOKED = 'revoked';
-/** Our choice: thousands of small entries. */
+/** The most bytes of revoked entries that are saved (our choice: thousands of small entries). */
 const MAX_REVOKED_BYTES: number = 2 ** 20;
 /** The share of `limits.maxSavedBytes` up to which this device writes app entries. The chat may take half. */
 const WRITE_SHARE = 1 / 4;
-/** The share up to which it stores those of others: members who write apart can pass the limit together. */
+/** The share up to which this device stores app entries of others. Concurrent writers can exceed the quota together. */
 const STORE_SHARE = 3 / 8;
-/** Holes in one request (our choice: they fit one sync message). */
+/** The most holes in one request (our choice: they fit one sync message). */
 const MAX_ASKED = 128;
-/** Ticks until we ask the same neighbours for the same holes again (our choice: a minute). */
+/** Ticks until the same neighbours are asked for the same holes again (our choice: a minute). */
 const REPAIR_TICKS = 12;
 
 export interface AppEntriesPort {
@@ -33,10 +33,10 @@ export interface AppEntriesPort {
   readonly log: MessageLog;
   readonly saved: ReadonlyMap<string, unknown>;
   readonly maxSavedBytes: number;
-  /** The device stores no entries of others. */
+  /** Whether this device is so full that it stores no entries of others. */
   isFull(): boolean;
   voids(): VoidQuota | undefined;
-  /** The entries with valid signatures among these. */
+  /** Decodes the list, and returns the entries whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   outcome(): EventOutcome;
 }
@@ -48,10 +48,10 @@ export class AppEntries {
   readonly log: AppLog<Entry>;
   /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;
-  /** At least the size of our entries that wait for the next event, in bytes. */
+  /** An upper bound on the size of this device's app entries that wait for the next event, in bytes. */
   pendingBytes = 0;
   readonly #port: AppEntriesPort;
-  /** Lists of blocks, by their saved key. The saved values show a change only after its event. */
+  /** Lists of block indexes by their saved key. They are cached, since the saved values change only after the event. */
   readonly #blocks = new Map<string, readonly number[]>();
   /** Authors for whom {@link appBlocksKey} is known to be saved. */
   readonly #marked = new Set<PeerId>();
@@ -80,7 +80,7 @@ export class AppEntries {
     );
   }
 
-  /** Whether this entry of somebody else can be stored. */
+  /** Whether the quotas allow storing this app entry of another device. */
   hasRoomFor(entry: Entry): boolean {
     return this.#hasRoom && this.#port.voids()?.hasRoomFor(entry, this.maxBytes) !== false;
   }
@@ -94,7 +94,7 @@ export class AppEntries {
     return (this.#port.saved.get(REVOKED) ?? []) as readonly Uint8Array[];
   }
 
-  /** Adds the number of our last app entry to whatever we say. */
+  /** Adds the number of this device's last app entry to a new message, so that receivers can detect a hole. */
   linked(fields: MessageFields): MessageFields {
     const previousApp = this.log.lines.get(this.#port.our)?.at(-1)?.number;
     return previousApp === undefined ? fields : Object.assign({}, fields, { previousApp });
@@ -126,7 +126,7 @@ export class AppEntries {
     this.#port.outcome().saves.push([REVOKED, newest(all, MAX_REVOKED_BYTES)]);
   }
 
-  /** Call it at the end of each event. */
+  /** Reports added and revoked entries, and a change of {@link isComplete}. Call it at the end of each event. */
   flush(): void {
     const { isComplete } = this;
     this.pendingBytes = 0;
@@ -138,7 +138,7 @@ export class AppEntries {
     this.#wasComplete = isComplete;
   }
 
-  /** Call it at each tick. A repair waits until anti-entropy has nothing more to bring. */
+  /** Whether to request the holes now, which waits until anti-entropy has caught up. Call it at each tick. */
   isRepairDue({ isCaughtUp, neighbours }: Pick<AntiEntropy, 'isCaughtUp' | 'neighbours'>): boolean {
     const wanted = this.#wanted;
     if (wanted.length === 0 || !isCaughtUp) return false;
@@ -149,8 +149,9 @@ export class AppEntries {
   }
 
   /**
-   * Brings the entries that the log's own replica does not: those below a floor, ours or the giver's.
-   * @param take stores an entry, and says whether it is new
+   * The replica that fills holes. It brings the entries that the log's replica does not: those below the floor of the
+   * asker or of the sender.
+   * @param take stores an entry, and returns whether it is new
    */
   replica(take: (entry: Entry) => boolean): AskedReplica {
     return {
@@ -158,7 +159,7 @@ export class AppEntries {
       lacks: () => false,
       request: () => this.#wanted,
       missing: (request, maxBytes) => {
-        // The newest part of each span, so that its first entry names the next hole.
+        // The delta has the newest part of each span, so that its first entry names the next hole.
         const list: Uint8Array[] = [];
         let room = maxBytes;
         for (const [author, after, upTo] of (Array.isArray(request) ? request : [])
@@ -184,7 +185,9 @@ export class AppEntries {
     });
   }
 
-  /** A block may be made a second time, of other entries: a member who was removed can use its numbers again. */
+  /**
+   * Lists or unlists a block. A block may be rebuilt from other entries, since a removed member can reuse its numbers.
+   */
   #note(key: string, index: number, isListed: boolean): void {
     const indexes = this.#blocksAt(key) ?? [];
     if (indexes.includes(index) !== isListed)

@@ -1,5 +1,6 @@
 /**
- * The entries of apps in a group's log. They share their author's numbers with the chat, and are never evicted. Pure.
+ * The app entries in a group's log (docs/protocol/apps.md). They share their author's sequence numbers with the chat,
+ * and are never evicted. Sans-I/O.
  *
  * A version vector cannot tell evicted chat from a lost app entry. So each entry, of either kind, names its author's
  * previous app entry, and a named entry that is not stored is a hole.
@@ -8,9 +9,9 @@ import type { PeerId } from '../../base/ids.ts';
 import { BLOCK } from './blocks.ts';
 import { lowerBound, withNumber } from './sorted-entries.ts';
 
-/** An app entry claims to edit a message whose id begins with this. No message has such an id. */
+/** An app entry is encoded as an edit of a message whose id has this prefix. No real message has such an id. */
 export const APP_ENTRY = '~';
-/** Holes of one author that we list (our choice: more than an honest log has). */
+/** The most holes that are listed for one author (our choice: more than an honest log has). */
 const MAX_HOLES = 1_024;
 /** Stands for the holes past {@link MAX_HOLES}. No entry fills it, and the next start counts anew. */
 const UNLISTED = 0;
@@ -24,11 +25,11 @@ interface Logged {
   readonly size?: number;
 }
 
-/** A block on disk with nothing but app entries, none of which names a file. A start makes no object for them. */
+/** A saved block with only app entries, none of which names a file. It is not decoded until `open` is called. */
 export interface ClosedBlock<E> {
-  /** Of its first entry. */
+  /** The number of the block's first entry. */
   readonly number: number;
-  /** Of all its entries, in bytes. */
+  /** The size of all entries of the block, in bytes. */
   readonly size: number;
   open(): E[];
 }
@@ -40,7 +41,7 @@ export function isOfApp({ changes }: { readonly changes?: { readonly id: string 
 export class AppLog<E extends Logged> {
   /** The entries outside closed blocks, by author, sorted by number. Each author's last entry is among them. */
   readonly lines: Map<PeerId, E[]> = new Map<PeerId, E[]>();
-  /** By author, sorted by number. */
+  /** The closed blocks of each author, sorted by number. */
   readonly #closed = new Map<PeerId, ClosedBlock<E>[]>();
   /** The numbers of the missing entries, by author. No set is empty. */
   readonly holes: Map<PeerId, Set<number>> = new Map<PeerId, Set<number>>();
@@ -73,7 +74,7 @@ export class AppLog<E extends Logged> {
     this.bytes += bytesOf(entry);
   }
 
-  /** Takes all that is on disk of one author. Both lists are sorted by number. */
+  /** Adds the saved entries and closed blocks of one author. Both lists must be sorted by number. */
   restore(author: PeerId, entries: E[], blocks: ClosedBlock<E>[]): void {
     if (entries.length + blocks.length === 0) return;
     for (const entry of entries) this.bytes += bytesOf(entry);
@@ -93,7 +94,7 @@ export class AppLog<E extends Logged> {
     if (holes?.delete(number) === true && holes.size === 0) this.holes.delete(author);
   }
 
-  /** The author's entries after this number no longer count. @returns the dropped ones */
+  /** Drops the author's entries after this number, which no longer count. @returns the dropped entries */
   dropAfter(author: PeerId, last: number): readonly E[] {
     for (const hole of this.holes.get(author) ?? []) if (hole > last) this.fill(author, hole);
     const line = this.#open(author, 1, Infinity);
@@ -103,7 +104,7 @@ export class AppLog<E extends Logged> {
     return gone;
   }
 
-  /** Opens the blocks that hold numbers of this range. @returns the author's line */
+  /** Decodes the closed blocks that hold numbers of this range. @returns the author's decoded entries */
   #open(author: PeerId, from: number, to: number = from): E[] {
     const line = this.lines.get(author) ?? [];
     const blocks = this.#closed.get(author) ?? [];

@@ -1,27 +1,27 @@
 /**
- * How messages lie on disk: the newest one by one, and older ones in blocks of 256 of the same author. A start reads a
- * few large values much faster than thousands of small ones. Pure.
+ * The layout of messages on disk: the newest under a key each, and older ones in blocks of 256 by the same author. A
+ * start reads a few large values much faster than thousands of small ones. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 
 type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
 
-/** Messages of a block. Our choice: a tenth of a millisecond to read, if somebody looks at one of them. */
+/** The messages in one block (our choice: a tenth of a millisecond to decode when one of them is needed). */
 export const BLOCK = 256;
-/** Messages that take more stay as they are. It is not their number that makes them slow (our choice). */
+/** Messages with more bytes than this stay single, since their size dominates the cost of reading them (our choice). */
 const MAX_BYTES: number = 256 * 1024;
-/** Blocks that are made at once. Our choice: a few ms. */
+/** The most blocks that one call of `join` makes (our choice: a few ms). */
 const AT_ONCE = 8;
 
-/** What {@link Blocks} needs of the messages. */
+/** The access of {@link Blocks} to the message log and the saved values. */
 export interface BlocksPort {
   get(author: PeerId, number: number): { readonly seenAt?: number; readonly signed: Uint8Array } | undefined;
   save(key: string, value: unknown): void;
-  /** A block was made. */
+  /** Called after a block was made. */
   joined?(author: PeerId, index: number): void;
 }
 
-/** The messages of one block that came one by one. */
+/** The messages of a future block that are still saved singly. */
 interface Singles {
   readonly author: PeerId;
   readonly index: number;
@@ -33,13 +33,13 @@ interface Singles {
 
 export class Blocks {
   readonly #port: BlocksPort;
-  /** By the key of their block. */
+  /** The single messages, by the key of their future block. */
   readonly #singles = new Map<string, Singles>();
-  /** Those that the last message joined, which spares the next one a key. */
+  /** The element of `#singles` that was used last. It spares consecutive messages building a key. */
   #last: Singles | undefined;
   readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
-  /** Blocks whose messages are all here, and not too large. */
+  /** The future blocks that are complete and small enough, and wait for {@link join}. */
   readonly #whole: Singles[] = [];
 
   constructor(port: BlocksPort) {
@@ -51,7 +51,7 @@ export class Blocks {
     return this.#unsaved.size > 0;
   }
 
-  /** A message is on disk. */
+  /** Counts a single message towards its future block. */
   found(author: PeerId, number: number, bytes: number): void {
     const index = indexOf(number);
     if (this.#last?.index !== index || this.#last.author !== author) {
@@ -65,19 +65,19 @@ export class Blocks {
     if (singles.count === BLOCK && singles.bytes <= MAX_BYTES) this.#whole.push(singles);
   }
 
-  /** A block is on disk. */
+  /** Notes a block that the start has found on disk. */
   foundBlock(author: PeerId, index: number): void {
     this.#blocks.add(blockKey(author, index));
   }
 
-  /** A message is new. {@link flush} saves it alone, unless it has joined a block or was dropped by then. */
+  /** Notes a new message. {@link flush} saves it singly, unless it has joined a block or was dropped by then. */
   save(author: PeerId, number: number, bytes: number): void {
     this.found(author, number, bytes);
     this.#last!.unsaved.add(number);
     this.#unsaved.add(this.#last!);
   }
 
-  /** Call it at the end of each event. */
+  /** Saves the new messages that are in no block. Call it at the end of each event. */
   flush(): void {
     for (const { author, unsaved } of this.#unsaved) {
       for (const number of unsaved) {
@@ -89,7 +89,7 @@ export class Blocks {
     this.#unsaved.clear();
   }
 
-  /** Makes blocks of messages that are all here. */
+  /** Replaces complete sets of single messages by blocks. */
   join(): void {
     if (this.#whole.length === 0) return;
     this.#last = undefined;
@@ -107,19 +107,19 @@ export class Blocks {
     }
   }
 
-  /** @param isOldest the author's messages before it are gone, too */
+  /** Deletes a message from disk. @param isOldest true if all earlier messages of the author are gone, too */
   drop(author: PeerId, number: number, isOldest: boolean): void {
     const index = indexOf(number);
     const key = blockKey(author, index);
     if (this.#blocks.has(key) && !isOldest) this.#divide(author, index);
     if (!this.#blocks.has(key)) return this.#port.save(messageKey(author, number), undefined);
-    // Until then, the others need it.
+    // The block stays on disk until its last message is dropped.
     if (number % BLOCK !== 0) return;
     this.#port.save(key, undefined);
     this.#blocks.delete(key);
   }
 
-  /** A stored message has other bytes now. Call {@link join} afterwards, which makes its block anew. */
+  /** Saves new bytes for a stored message. This splits its block, so call {@link join} afterwards. */
   replace(author: PeerId, number: number): void {
     const key = blockKey(author, indexOf(number));
     if (this.#blocks.has(key)) return this.#divide(author, indexOf(number));
@@ -143,7 +143,7 @@ export class Blocks {
   }
 }
 
-/** The key of a message that lies alone. */
+/** The key of a message that is saved singly. */
 export function messageKey(author: PeerId, number: number | ''): string {
   return `m/${author}/${number}`;
 }
@@ -165,7 +165,7 @@ export function indexOf(number: number): number {
   return Math.floor((number - 1) / BLOCK);
 }
 
-/** Reads a message, wherever it lies. */
+/** Reads a saved message, from its own key or from its block. */
 export function savedMessage(saved: ReadonlyMap<string, unknown>, author: PeerId, number: number): SavedMessage {
   const single = saved.get(messageKey(author, number)) as SavedMessage | undefined;
   if (single !== undefined) return single;

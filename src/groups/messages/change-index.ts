@@ -1,22 +1,22 @@
-/** Messages that say an earlier one of the same person anew, or take it back. Pure. */
+/** An index of edits and take-backs, which decides the current version of each message. Sans-I/O. */
 import type { Entry } from './log.ts';
 
 export class ChangeIndex {
-  /** By the id of the message that they change. */
+  /** Edits and take-backs, by the id of the message that they change. */
   readonly #all = new Map<string, Entry[]>();
 
   clear(): void {
     this.#all.clear();
   }
 
-  /** @returns the id of the message that it changes, if it changes one */
+  /** @returns the id of the message that the entry changes, if it is an edit or a take-back */
   add(entry: Entry): string | undefined {
     const id = entry.changes?.id;
     if (id !== undefined) this.#all.set(id, [...(this.#all.get(id) ?? []), entry]);
     return id;
   }
 
-  /** @returns as {@link add} */
+  /** @returns the id of the message that the entry changed, if it is an edit or a take-back */
   drop(entry: Entry): string | undefined {
     const id = entry.changes?.id;
     const others = this.#all.get(id ?? '')?.filter((one) => one !== entry) ?? [];
@@ -26,9 +26,9 @@ export class ChangeIndex {
   }
 
   /**
-   * The change of a message that counts: a take-back is final, and of edits the last one wins.
+   * The winning change of a message: a take-back is final, and of edits the last one wins.
    * @param ids of the message and its copies
-   * @param mayChange whether the change is by a device of the message's author
+   * @param mayChange whether a change is by a device of the message's author
    */
   latest(ids: string | readonly string[], mayChange: (change: Entry) => boolean): Entry | undefined {
     if (this.#all.size === 0) return undefined;
@@ -45,7 +45,7 @@ export function isFinal({ changes, takeBack }: Entry): boolean {
   return changes?.isTakenBack === true || takeBack !== undefined;
 }
 
-/** The same everywhere, also for devices of one person that speak at once. */
+/** A total order of changes, equal at all members, also for concurrent changes by one person's devices. */
 function isAfter(a: Entry, b: Entry): boolean {
   const finality = Number(isFinal(a)) - Number(isFinal(b));
   return (finality || a.order - b.order || a.at - b.at || (a.author < b.author ? -1 : 1)) > 0;

@@ -1,15 +1,15 @@
 /**
- * Messages that a person has said more than once: when a private group was merged into another, and when a device
- * repaired a fork of its log. Each shows once, and an edit or a take-back of one applies to all.
+ * Deduplicates messages that a person has signed more than once: when a private group was merged into another, and when
+ * a device repaired a fork of its log. Each shows once, and an edit or a take-back of one copy applies to all.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { idOf } from './log.ts';
 import type { Entry } from './log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/** Copies of one message that are recognised as such: as many as a person can have devices. */
+/** The most copies of one message that are deduplicated: as many as a person can have devices. */
 const MAX_COPIES = 32;
-/** Stands between the id and the hash in the origin of a forked message. */
+/** Separates the id from the hash in the origin of a forked message. */
 const SEPARATOR = '#';
 
 /** The origin that a copy of a forked message names. Two messages have that id, so it needs the hash, too. */
@@ -17,13 +17,13 @@ export function forkOrigin({ author, number, signed }: Entry): string {
   return idOf(author, number) + SEPARATOR + hashOfMessage(signed);
 }
 
-/** Only the origin of a forked message has a hash beside its id. */
+/** Splits an origin into the id and, for a forked message, the hash. */
 export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
   return origin.split(SEPARATOR, 2) as [string, string?];
 }
 
 export class Copies {
-  /** By origin. A dropped copy stays listed while another is stored, so that the other stays hidden. */
+  /** The copies of each origin. A dropped copy stays listed while another is stored, so that the other stays hidden. */
   readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
   /** The origins of the copies of each forked message, by its id. */
   readonly #forks = new Map<string, Set<string>>();
@@ -59,7 +59,7 @@ export class Copies {
     if (this.#forks.get(forked)?.size === 0) this.#forks.delete(forked);
   }
 
-  /** Whether another entry shows in its place. */
+  /** Whether another copy is shown instead of this entry. */
   isHidden(id: string, entry: Entry): boolean {
     if (this.#byOrigin.size === 0) return false;
     const isCopied = this.#forks.has(id) && this.#copiesOf(entry, forkOrigin(entry)).length > 0;
@@ -72,7 +72,7 @@ export class Copies {
     return [id, ...this.#copiesOf(entry, entry.origin), forkedIdOf(entry) ?? id, entry.origin];
   }
 
-  /** The ids of other entries that may show differently when this one comes, or changes. */
+  /** The ids of the other entries whose display may change when this entry arrives or changes. */
   affectedBy(id: string, entry: Entry | undefined): readonly string[] {
     if (this.#byOrigin.size === 0) return [];
     const copies = [id, ...(this.#forks.get(id) ?? [])].flatMap((origin) => this.#byOrigin.get(origin)?.entries ?? []);
@@ -86,14 +86,15 @@ export class Copies {
   }
 }
 
-/** The id of the forked message that this is a copy of. Only its author can copy one. */
+/** The id of the forked message of which the entry is a copy. Only that message's author can copy it. */
 export function forkedIdOf({ author, origin }: Entry): string | undefined {
   return origin?.startsWith(`${author}/`) === true ? partsOfOrigin(origin)[0] : undefined;
 }
 
 /**
- * A forked id names two messages, so a change has the hash of the one that it means. Release 9ff840f leaves that out.
- * The author of the messages says such a change again for the right copy, and one of another device applies to both.
+ * Whether a change applies to this entry. A forked id names two messages, so a change has the hash of its target.
+ * Release 9ff840f omits the hash. The messages' author signs such a change again for the right copy, and a change by
+ * another device applies to both.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
   if (changes?.id !== forkedIdOf(entry)) return true;

@@ -1,8 +1,8 @@
 /**
- * Repairs a fork of this device's own log. A node that runs on an old copy of its data, and cannot tell, gives new
- * messages numbers that members have seen with others. Version vectors do not show that. So members name the hash of a
- * device's last message when they meet it. On a mismatch the device fetches their versions, and says both again under
- * new numbers, as copies that take the place of the originals (`copies.ts`).
+ * Repairs a fork of this device's own log, which is accidental equivocation (docs/protocol/forks.md). A node that
+ * unknowingly runs on an outdated copy of its data reuses sequence numbers, which version vectors do not reveal. So
+ * members greet a device with the hash of its last message. On a mismatch the device fetches their versions, and signs
+ * both again under new numbers, as copies that replace the originals (`copies.ts`).
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -16,14 +16,14 @@ import type { AskedReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';
 import type { MessageCodec } from './wire.ts';
 
-/** The name of the replica. */
+/** The name of the replica through which a device fetches the members' versions of its forked messages. */
 export const FORK = 'fork';
-/** Where a member saves the last number before a broken link in an author's chain. */
+/** The key under which a member saves the last number before a broken link in an author's hash chain. */
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
-/** Messages of ours that we compare, from the mismatch backwards (our choice: their hashes fit one sync message). */
+/** The most own messages that are compared, from the mismatch backwards (our choice: their hashes fit one message). */
 const MAX_COMPARED = 512;
 
-/** A message of the neighbour, as this device has it. */
+/** The number and the short hash of a neighbour's message, as this device has it. */
 export type ForkTip = readonly [number: number, hash: string];
 
 export interface ForksPort {
@@ -31,9 +31,9 @@ export interface ForksPort {
   readonly log: MessageLog;
   readonly saved: ReadonlyMap<string, unknown>;
   readonly codec: MessageCodec;
-  /** The valid entries among these. */
+  /** Decodes the list, and returns the entries whose signatures and content are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
-  /** Numbers that members may have seen must not be used again. */
+  /** Called once a fork is proven. This device must then skip all numbers that members may have seen. */
   forked(): void;
   append(fields: MessageFields): void;
   /** Asks the neighbours for {@link FORK}. */
@@ -42,10 +42,12 @@ export interface ForksPort {
 
 export class Forks implements AskedReplica {
   readonly #port: ForksPort;
-  /** The highest number of ours with a known mismatch. */
+  /** The highest number of this device's log with a known mismatch. */
   #upTo = 0;
   #isReported = false;
-  /** Set during an event, for {@link act}: a mismatch was seen, and a change of ours has come back. */
+  /**
+   * Flags for {@link act}: this event has seen a mismatch, or has brought back an edit or a take-back of this device.
+   */
   #isDue = false;
   #hasChanges = false;
 
@@ -53,7 +55,7 @@ export class Forks implements AskedReplica {
     this.#port = port;
   }
 
-  /** The messages of a neighbour by which it can see a fork: its last one, and one before a broken link. */
+  /** The tips by which a neighbour can detect a fork of its log: its last message, and one before a broken link. */
   tipsOf(peer: PeerId): readonly ForkTip[] {
     const { log, saved } = this.#port;
     const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined];
@@ -63,7 +65,7 @@ export class Forks implements AskedReplica {
     });
   }
 
-  /** @param tips what a member has of our log */
+  /** Looks for a fork. @param tips the tips of this device's log as a member has them, from its `hello` */
   compare(tips: unknown): void {
     const { our, log } = this.#port;
     const forked = (Array.isArray(tips) ? (tips as readonly unknown[]).slice(0, 2) : []).flatMap((tip) => {
@@ -76,7 +78,9 @@ export class Forks implements AskedReplica {
     this.#isDue ||= forked.length > 0;
   }
 
-  /** Call it with each message that a member gave, once it is stored. */
+  /**
+   * Checks a message of this device that a member gave back. Call it with each message of a delta, once it is stored.
+   */
   returned(entry: Entry): void {
     const { our, log } = this.#port;
     if (entry.author !== our) return;
@@ -87,7 +91,7 @@ export class Forks implements AskedReplica {
     this.#isDue = true;
   }
 
-  /** Call it at the end of each event. */
+  /** Starts the repairs that this event has shown to be needed. Call it at the end of each event. */
   act(): void {
     if (this.#hasChanges) this.#copyChanges();
     if (this.#isDue) this.#port.ask();
@@ -126,7 +130,7 @@ export class Forks implements AskedReplica {
   merge(bytes: Uint8Array): boolean {
     const { our, log } = this.#port;
     const copied = new Set(this.#copied);
-    // Only our own signature on two messages with one number proves a fork.
+    // Only this device's own signature on two messages with one number proves a fork.
     const pairs = this.#port.read(listOf(bytes).slice(0, MAX_COMPARED)).flatMap((theirs) => {
       const ours = theirs.author === our ? log.get(our, theirs.number) : undefined;
       return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed)
@@ -145,7 +149,7 @@ export class Forks implements AskedReplica {
   }
 
   /**
-   * Says our edits and take-backs of forked messages again, for the copy of the version that each meant.
+   * Signs this device's edits and take-backs of forked messages again, each for the copy of the version that it meant.
    * @param forked entries whose own numbers are forked
    */
   #copyChanges(forked: readonly Entry[] = []): void {
@@ -166,13 +170,13 @@ export class Forks implements AskedReplica {
   }
 
   #copy(entry: Entry, changes: MessageFields['changes'] = entry.changes): void {
-    // Decoded anew, since the app may have changed the object in its history.
+    // The entry is decoded anew, since the app may have mutated the object in its history.
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
-    // An erased message has nothing to say again. Its take-back notes that it is dealt with.
+    // An erased message has no content to copy. A copy of its take-back records that it was handled.
     this.#port.append({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
   }
 
-  /** Whether the hash chain in our log leads from an entry back to an earlier one. */
+  /** Whether the hash chain in this device's log leads from an entry back to an earlier one. */
   #follows(entry: Entry, earlier: Entry): boolean {
     for (let one = entry; one.number > earlier.number;) {
       const before = this.#port.log.get(entry.author, one.number - 1);
@@ -186,7 +190,7 @@ export class Forks implements AskedReplica {
     return this.#port.log.entriesBy(this.#port.our);
   }
 
-  /** The hashes of forked messages that we have said again. */
+  /** The hashes of the forked messages that this device has copied already. */
   get #copied(): readonly string[] {
     return this.#ours.flatMap((entry) =>
       forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? []),

@@ -1,4 +1,4 @@
-/** Sends and reads delivery receipts, for a group's core. `receipts.ts` keeps count of them for the app. */
+/** Sends and reads delivery receipts for a group's core (docs/protocol/receipts.md). `receipts.ts` tallies them. */
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog } from './log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -16,13 +16,13 @@ interface DirectPort {
 export interface ReceiptsPort extends DirectPort {
   /** Sends to one neighbour. */
   send(to: PeerId, message: SyncMessage): void;
-  /** Signs it, and sends it to all members who are online. */
+  /** Signs a receipt, and broadcasts it to all online members. */
   broadcast(numbers: ReceiptNumbers): void;
 }
 
 /**
- * An author who is a neighbour takes its line of our version vector as a receipt, without a signature.
- * @returns that line. `undefined` if the author has other devices, which need the signed broadcast, or gets no receipt
+ * The unsigned receipt for an author who is a neighbour: that author's line of this device's version vector.
+ * @returns `undefined` if the author has other devices, which need the signed broadcast, or gets no receipt
  */
 export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
   if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;
@@ -36,7 +36,7 @@ export function directReceipt({ our, members, log, sync }: DirectPort, author: P
   return log.lineOf(author);
 }
 
-/** Tells these authors, if they are online, which of their messages we have. */
+/** Tells these authors, if they are online, which of their messages this device has. */
 export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): void {
   if ([...port.members.members.values()].filter(({ isIn }) => isIn).length > MAX_RECEIPT_DEVICES) return;
   const far: PeerId[] = [];
@@ -48,7 +48,9 @@ export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): vo
   if (far.length > 0) port.broadcast(numbersIn(port.log.summary(), far));
 }
 
-/** Reads a neighbour's version vector as a receipt for all our user's devices. `undefined` if it has none. */
+/**
+ * Reads a neighbour's version vector as a receipt for all devices of this user. `undefined` if it has none of theirs.
+ */
 export function receiptIn(
   summary: unknown,
   our: PeerId,

@@ -1,6 +1,7 @@
 /**
- * The messages of a group that this device stores: a numbered log for each device that writes. Pure.
- * One line per author says which messages somebody has. So two members see in one step what either of them lacks.
+ * The message log of a group: a hash-linked sequence of numbered entries for each device that writes. A version vector
+ * with gaps summarises it, so two members find their difference in one step. docs/protocol/messages.md and
+ * docs/protocol/anti-entropy.md specify both. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import { isPeerId } from '../../base/ids.ts';
@@ -15,13 +16,13 @@ import { merged, lowerBound, withNumber } from './sorted-entries.ts';
 export interface MessageChange {
   readonly id: string;
   readonly isTakenBack: boolean;
-  /** The hash of that message, or its start. */
+  /** The hash of the target message, or a prefix of that hash. */
   readonly hash?: string;
-  /** The origin of that message, so that the change names its copies, too. Since group protocol v3. */
+  /** The origin of the target message, so that the change names its copies, too. Since group protocol v3. */
   readonly origin?: string;
 }
 
-/** What an author says. A new field belongs here, and into the two functions below. */
+/** The fields of a message that its author chooses. A new one also needs `bodyOf` and `messageFieldsIn`. */
 export interface MessageFields {
   readonly data: unknown;
   readonly changes?: MessageChange | undefined;
@@ -32,7 +33,7 @@ export interface MessageFields {
 }
 
 /**
- * The fields of a message for its author to sign. Others ignore fields that they do not know.
+ * The array that a message's author signs. Readers ignore elements that they do not know.
  * @param content the data, or a commitment to them
  */
 export function bodyOf(
@@ -79,11 +80,11 @@ export function isTakeBack(fields: Pick<MessageFields, 'changes'>): boolean {
 /** A message as this device stores it. */
 export interface Entry extends MessageFields {
   readonly author: PeerId;
-  /** 1, 2, 3 … for each author. */
+  /** The sequence number in the author's log: 1, 2, 3 … */
   readonly number: number;
   /** When its author signed it, in ms since 1970, by the author's clock. */
   readonly at: number;
-  /** Messages are sorted by it. Higher than that of all messages that the author had seen. */
+  /** The Lamport timestamp, by which messages sort: higher than that of all messages that the author had seen. */
   readonly order: number;
   /** When this device stored it, in ms since 1970. */
   readonly seenAt?: number;
@@ -91,31 +92,31 @@ export interface Entry extends MessageFields {
   readonly link: string;
   /** The signed bytes whose hash is known to be {@link link}, so that nobody hashes them again. Never stored. */
   follows?: Uint8Array | undefined;
-  /** As its author signed it. */
+  /** The message as its author signed it. */
   readonly signed: Uint8Array;
   /** Set if the content is erased: the take-back that stands in its place. Then `data` is `null`. */
   readonly takeBack?: Entry | undefined;
   /** True if only the header is genuine, as when a keeper's copy of the content was overwritten. Never stored. */
   readonly isBlank?: boolean;
-  /** What it takes on disk, in bytes, if it was there before. */
+  /** The size on disk in bytes. It is set for entries restored from disk, and spares decoding them. */
   readonly size?: number;
-  /** The first version cannot read it. */
+  /** True if release 8aa7245 cannot read the message. */
   readonly isExtended?: boolean;
-  /** Neither can we. We only store it and pass it on. */
+  /** True if this release cannot read the message either. It is only stored and forwarded. */
   readonly isUnreadable?: boolean;
 }
 
-/** From and to, both included. */
+/** A range of sequence numbers, with both ends included. */
 type Range = readonly [from: number, to: number];
 
 /**
- * The messages of one author that somebody has: all up to `high`, except for the gaps. Those up to `floor` are no
- * longer there.
+ * One author's line of a version vector: a member has all messages up to `high`, except for the gaps. Those up to
+ * `floor` are pruned.
  */
 interface Line {
   readonly floor: number;
   readonly high: number;
-  /** In order. */
+  /** The missing ranges, in ascending order. */
   readonly gaps: readonly Range[];
 }
 
@@ -123,17 +124,17 @@ interface StoredLine extends Line {
   floor: number;
   high: number;
   gaps: readonly Range[];
-  /** The chat, by number. */
+  /** The author's stored messages without app entries, sorted by number. */
   readonly entries: Entry[];
   bytes: number;
 }
 
-/** A log in short, as plain data. By author: floor, high, and from and to of each gap. */
+/** A log's summary as plain data. For each author: floor, high, and then the first and last number of each gap. */
 export type VersionVector = Readonly<Record<string, readonly number[]>>;
 
-/** Our choice. Past it we give up the oldest gap of that author. */
+/** The most gaps of one author (our choice). Past it, the floor rises above the oldest gap. */
 const MAX_GAPS = 64;
-/** Gaps in one summary, so that it fits a payload. Authors whose gaps have no room show only what comes before them. */
+/** The most gaps in one summary, so that it fits a payload. A line whose gaps do not fit ends before them. */
 const MAX_SUMMARY_GAPS = 1_024;
 const NOTHING: Line = { floor: 0, high: 0, gaps: [] };
 
@@ -145,7 +146,7 @@ export class MessageLog {
   count = 0;
   bytes = 0;
   #last = 0;
-  /** Members with the first version lack something for good. */
+  /** True if the log has a message that release 8aa7245 cannot read, so that its nodes need a filtered summary. */
   hasExtended = false;
   /** How many of an author's missing messages only wait for their take-back. Each may be a gap beyond the limit. */
   blanksOf: (author: PeerId) => number = () => 0;
@@ -155,10 +156,10 @@ export class MessageLog {
     this.#countsUpTo = countsUpTo;
   }
 
-  /** The last place in the order that a message has, of those up to `max`. */
+  /** The highest Lamport timestamp in the log that does not exceed `max`. */
   lastTimestamp(max: number): number {
     if (this.#last <= max) return this.#last;
-    // A clock was wrong: that of somebody else, or our own until now.
+    // A timestamp is too far ahead: another member's clock was wrong, or this device's was until now.
     let latest = 0;
     for (const { order } of this.entries) if (order > latest && order <= max) latest = order;
     return latest;
@@ -169,9 +170,9 @@ export class MessageLog {
     return [...this.#lines.values()].flatMap(({ entries }) => entries.at(-1) ?? []);
   }
 
-  /** Those of each author by their numbers. */
+  /** All messages without app entries, each author's sorted by number. */
   get entries(): readonly Entry[] {
-    // Five times as fast as `flatMap`.
+    // `concat` is five times as fast as `flatMap`.
     return new Array<Entry>().concat(...[...this.#lines.values()].map(({ entries }) => entries));
   }
 
@@ -192,7 +193,7 @@ export class MessageLog {
     return merged(chat.slice(lowerBound(chat, after + 1)), this.apps.by(author, after));
   }
 
-  /** The author's last number that we know of. */
+  /** The author's highest number that this device knows of. */
   high(author: PeerId): number {
     return this.#lines.get(author)?.high ?? 0;
   }
@@ -202,15 +203,16 @@ export class MessageLog {
   }
 
   /**
-   * @param hasRoom without it, an app entry becomes a hole. Its number is noted, so that the chat behind it can come
-   * @returns whether it is new and counts
+   * Adds an entry.
+   * @param hasRoom if false, an app entry becomes a hole. Its number is noted, so that the chat after it can arrive
+   * @returns whether the entry is new and counts
    */
   add(entry: Entry, hasRoom: boolean = true): boolean {
     const { author, number } = entry;
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     if (!Number.isSafeInteger(number) || number < 1 || number > this.#countsUpTo(author)) return false;
     const isApp = isOfApp(entry);
-    // The floor is that of the chat.
+    // The floor applies only to chat, so an app entry below it is still accepted.
     if (isApp && hasRoom ? this.get(author, number) !== undefined : has(line, number)) return false;
     this.#lines.set(author, line);
     if (number <= line.high) line.gaps = line.gaps.flatMap((gap) => without(gap, number));
@@ -229,14 +231,14 @@ export class MessageLog {
     return true;
   }
 
-  /** Stores another form of a stored message in its place. */
+  /** Replaces a stored message by another form of it, such as the erased one. */
   replace(entry: Entry): void {
     const line = this.#lines.get(entry.author)!;
     const [before] = line.entries.splice(lowerBound(line.entries, entry.number), 1, entry);
     this.#resize(line, 0, bytesOf(entry) - bytesOf(before!));
   }
 
-  /** Makes a gap of a stored message, so that others can give it again. */
+  /** Turns a stored message into a gap, so that anti-entropy can fetch it again. */
   remove({ author, number }: Entry): void {
     const line = this.#lines.get(author)!;
     this.#resize(line, -1, -bytesOf(line.entries.splice(lowerBound(line.entries, number), 1)[0]!));
@@ -254,9 +256,9 @@ export class MessageLog {
   }
 
   /**
-   * Puts back what was on disk, without a look at it. Call {@link restoreFloor} first.
-   * @param entries by number. Every entry of a closed block counts
-   * @param isApp for an author who has written app entries
+   * Restores an author's saved entries, and decodes as few as it can. Call {@link restoreFloor} first.
+   * @param entries sorted by number. Every entry of a closed block counts
+   * @param isApp set for an author who has written app entries
    */
   restore(
     author: PeerId,
@@ -275,7 +277,7 @@ export class MessageLog {
       const isBlock = 'open' in entry;
       const isChat = !isBlock && isApp?.(entry) !== true;
       const end = isBlock ? number + BLOCK - 1 : number;
-      // An entry right behind an app entry names that one, so it need not be read.
+      // An entry right after an app entry names that one, so it reveals no hole, and need not be decoded.
       if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
       if (isBlock) blocks.push(entry);
       else if (!isChat) apps.push(entry);
@@ -283,7 +285,7 @@ export class MessageLog {
       if (end <= line.high) continue;
       if (number > line.high + 1) {
         gaps.push([line.high + 1, number - 1]);
-        // A device on an old copy skips numbers, and its Lamport clock goes back.
+        // A device that ran on an outdated copy skips numbers, and its Lamport clock goes back.
         this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)));
       }
       line.high = end;
@@ -296,20 +298,21 @@ export class MessageLog {
     line.gaps = gaps;
     if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
     this.hasExtended ||= hasExtended;
-    // Between gaps, those of an author are in order.
+    // Between gaps an author's timestamps rise, so the last entry has the highest.
     this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
     if (line.high > 0) this.#lines.set(author, line);
     for (const entry of links) this.#witness(entry);
   }
 
-  /** Call it before the first {@link add}. The author's messages up to this number were dropped earlier. */
+  /** Restores the number up to which the author's messages were pruned. Call it before the first {@link add}. */
   restoreFloor(author: PeerId, floor: number): void {
     this.#lines.set(author, { floor, high: floor, gaps: [], entries: [], bytes: 0 });
   }
 
   /**
-   * Makes room. The person who takes up most of it loses the oldest messages, so nobody can push out those of others.
-   * @returns the dropped ones
+   * Evicts messages until both limits hold. The person with the largest share loses the oldest messages, so no member
+   * can push out those of others.
+   * @returns the dropped messages
    */
   prune(
     maxCount: number,
@@ -332,7 +335,7 @@ export class MessageLog {
       const sizes = [...people.values()].map((each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
       const most = Math.max(...sizes);
       const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
-      // Of all their devices: any one line may hold nothing but a message that has yet to leave.
+      // The oldest message among all of the person's devices goes. One device's line may hold only an unsent message.
       const line = maxBy(lines, ({ entries }) => -(entries[0]?.order ?? Infinity))!;
       const oldest = line.entries.shift()!;
       raise(line, Math.max(line.floor, oldest.number));
@@ -342,7 +345,7 @@ export class MessageLog {
     return dropped;
   }
 
-  /** Drops an author's messages up to a number for good, also those that have yet to come. @returns the dropped ones */
+  /** Prunes an author's messages up to a number, also those that have yet to arrive. @returns the dropped messages */
   dropUpTo(author: PeerId, number: number): readonly Entry[] {
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     this.#lines.set(author, line);
@@ -359,9 +362,9 @@ export class MessageLog {
   }
 
   /**
-   * Drops messages that no longer count, because the members changed. If they count again later, others can give them
-   * again.
-   * @returns the dropped ones
+   * Drops messages that no longer count, because the members changed. If they count again later, anti-entropy fetches
+   * them again.
+   * @returns the dropped messages
    */
   recount(): readonly Entry[] {
     const dropped: Entry[] = [];
@@ -378,7 +381,7 @@ export class MessageLog {
     return dropped;
   }
 
-  /** @param isFirst for a member with the first version: messages that it cannot read are gaps */
+  /** The version vector. @param isLegacy true for release 8aa7245: messages that it cannot read are gaps */
   summary(isLegacy: boolean = false): VersionVector {
     let room = MAX_SUMMARY_GAPS;
     return Object.fromEntries(
@@ -391,13 +394,16 @@ export class MessageLog {
     );
   }
 
-  /** One author's part of the {@link summary}, whatever room the gaps of others take. */
+  /** One author's line of the {@link summary}, with all its gaps, however many the other authors have. */
   lineOf(author: PeerId): readonly number[] | undefined {
     const line = this.#lines.get(author);
     return line && summaryOf(line, line.gaps, MAX_GAPS);
   }
 
-  /** Whether somebody with that summary has a message that we lack. @param orHad also among those that they pruned */
+  /**
+   * Whether a member with this summary has a message that this log lacks.
+   * @param orHad also counts messages that it has pruned
+   */
   lacks(theirs: unknown, orHad: boolean = false): boolean {
     for (const [author, { floor, high, gaps }] of linesOf(theirs)) {
       const ours = this.#lines.get(author) ?? NOTHING;
@@ -410,9 +416,9 @@ export class MessageLog {
   }
 
   /**
-   * The messages that somebody with that summary lacks, oldest first for each author. At least one, then as many as
+   * The messages that a member with this summary lacks, oldest first for each author. At least one, then as many as
    * fit. A cut falls on the end of a block if that keeps half of them, so that the receiver saves none singly.
-   * @param isFirst without those that the first version cannot read
+   * @param isLegacy omits the messages that release 8aa7245 cannot read
    */
   missing(theirs: unknown, maxBytes: number, isLegacy: boolean = false): readonly Entry[] {
     const lines = linesOf(theirs);
@@ -420,7 +426,7 @@ export class MessageLog {
     let bytes = 0;
     for (const author of this.#lines.keys()) {
       const line = lines.get(author) ?? NOTHING;
-      // Goes over our own messages, never over a range that somebody names.
+      // The loop runs over stored messages, never over a range from the peer, which could be huge.
       for (const entry of this.entriesBy(author, Math.min(line.high, ...line.gaps.map(([from]) => from - 1)))) {
         if (has(line, entry.number) || (isLegacy && entry.isExtended === true)) continue;
         bytes += entry.signed.length;
@@ -434,7 +440,7 @@ export class MessageLog {
     return found;
   }
 
-  /** Our summary without the messages that {@link missing} leaves out. `undefined` if it leaves out none. */
+  /** This log's summary without the messages that {@link missing} leaves out. `undefined` if it leaves out none. */
   summaryAfter(theirs: unknown, maxBytes: number): VersionVector | undefined {
     const rest = this.missing(theirs, Infinity).slice(this.missing(theirs, maxBytes).length);
     if (rest.length === 0) return undefined;
@@ -456,7 +462,7 @@ export class MessageLog {
   }
 }
 
-/** A line with its first `count` gaps. It ends before the next one. */
+/** Encodes a line with its first `count` gaps. The encoded line ends before the next gap. */
 function summaryOf({ floor, high }: Line, gaps: readonly Range[], count: number): readonly number[] {
   return [floor, (gaps[count]?.[0] ?? high + 1) - 1, ...gaps.slice(0, count).flat()];
 }
@@ -465,22 +471,22 @@ function orderOf(entry: Entry | undefined): number {
   return entry?.order ?? 0;
 }
 
-/** The key of the number up to which we dropped the messages of an author. */
+/** The key of an author's floor: the number up to which its messages were pruned. */
 export function floorKey(author: PeerId): string {
   return `floor/${author}`;
 }
 
-/** A message from the disk is only read if somebody looks at it. */
+/** The size of an entry. Reading `signed` would decode a saved entry, so `size` comes first. */
 function bytesOf(entry: Entry): number {
   return entry.size ?? entry.signed.length;
 }
 
-/** Whether a message was ever there. */
+/** Whether the line has the message, or had it before pruning. */
 function has({ floor, high, gaps }: Line, number: number): boolean {
   return number <= floor || (number <= high && !gaps.some(([from, to]) => from <= number && number <= to));
 }
 
-/** The gaps of a line without the messages of later versions. */
+/** The gaps of a line, plus the messages that release 8aa7245 cannot read. */
 function gapsForLegacy({ gaps, entries }: StoredLine): readonly Range[] {
   const hidden = entries.flatMap(({ number, isExtended }): Range[] => (isExtended === true ? [[number, number]] : []));
   return joined([...gaps, ...hidden]);
@@ -497,7 +503,7 @@ function joined(ranges: readonly Range[]): readonly Range[] {
   return all;
 }
 
-/** Gives up all gaps up to `floor`. */
+/** Raises the floor of a line, and gives up all gaps below it. */
 function raise(line: StoredLine, floor: number): void {
   line.floor = floor;
   line.gaps = line.gaps.filter(([, to]) => to > floor).map(([from, to]) => [Math.max(from, floor + 1), to]);
@@ -519,7 +525,7 @@ function isLeft([from, to]: Range, gaps: readonly Range[]): boolean {
   return next <= to;
 }
 
-/** Reads the summary of a peer. Lines that make no sense are left out. */
+/** Parses the version vector of a peer. Malformed lines are skipped. */
 function linesOf(summary: unknown): ReadonlyMap<PeerId, Line> {
   const lines = new Map<PeerId, Line>();
   if (typeof summary !== 'object' || summary === null) return lines;
@@ -543,7 +549,7 @@ function isLine(numbers: unknown): numbers is readonly number[] {
   );
 }
 
-/** The id of a message. */
+/** The id of a message. The number is padded, so that one author's ids sort as text. */
 export function idOf(author: PeerId, number: number): string {
   return `${author}/${String(number).padStart(16, '0')}`;
 }

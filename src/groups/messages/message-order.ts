@@ -1,24 +1,24 @@
 /**
- * The order of a group's messages: by place, then by time, author and number. Members with the same messages see them
- * in the same order. Pure.
+ * The causal order of a group's messages: by Lamport timestamp, then by time, author and number. Members with the same
+ * messages see them in the same order. Sans-I/O.
  *
- * Members sign a place after those of all messages that they have seen: a time with the first rules, since then a
- * count. So an answer follows its question, and nobody's messages go back, unless a clock was set back. Then the
- * earlier messages have the wrong time, and count as old as the first one after them.
+ * A member signs a timestamp above those of all messages that it has seen: a wall-clock time under v1, and a counter
+ * since v2. So a reply follows its question. An author's timestamps fall only if its clock was set back. Then the
+ * earlier messages have the wrong time, and rank with the first one after them.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from './log.ts';
 
-/** Which of two messages at one place comes first. With the first rules, the place says it all. */
+/** The tie-break between messages of equal rank: the author's clock, or 0 under v1, where the rank is that time. */
 export function timeOfTie({ order, at }: Pick<Entry, 'order' | 'at'>): number {
   return order === at ? 0 : at;
 }
 
 export class CausalOrder {
-  /** By author and number. */
+  /** The rank of each message, by author and number. */
   readonly #ranks = new Map<PeerId, Map<number, number>>();
 
-  /** @returns whether earlier messages of the author have another place now */
+  /** Ranks a message. @returns whether that has lowered the ranks of earlier messages of its author */
   add(entry: Pick<Entry, 'author' | 'number' | 'order'>): boolean {
     const { author, number } = entry;
     const ranks = this.#ranks.get(author) ?? new Map<number, number>();
@@ -39,7 +39,7 @@ export class CausalOrder {
     this.#ranks.get(author)?.delete(number);
   }
 
-  /** The rank by which to sort a message that was added: its place, or that of the first one after it. */
+  /** The sort key of an added message: its Lamport timestamp, or a lower rank of its author's next message. */
   rankOf({ author, number }: Pick<Entry, 'author' | 'number'>): number {
     return this.#ranks.get(author)?.get(number) ?? 0;
   }

@@ -1,4 +1,7 @@
-/** The messages of a group that this device stores, and what makes room for new ones. */
+/**
+ * The write path of a group's messages: it passes each through the eraser into the log and onto disk, detects
+ * equivocation, and enforces the retention limits. docs/protocol/messages.md has the rules.
+ */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { AppEntries } from './app-entries.ts';
@@ -18,28 +21,28 @@ import type { VoidQuota } from '../roles/void-quota.ts';
 import { HAS_EXTENDED } from '../core/saved-group.ts';
 import { isLinkTo } from '../keys/group-crypto.ts';
 
-/** How much this device stores. */
+/** The limits on the messages that this device stores for a group. */
 export interface Retention {
   readonly messages: number;
   readonly bytes: number;
-  /** There is no room for any message of others. */
+  /** True if this device has no room for any message of others. */
   readonly isFull?: boolean;
 }
 
-/** The part of the messages that stays on a device that is full (our choice). */
+/** The share of its message bytes that a device retains when it runs full (our choice). */
 const STILL_FITS = 0.8;
-/** It stores at least this many bytes, or nothing (our choice: a message with a small photo). */
+/** Below this many bytes, a full device stores no messages of others (our choice: a message with a small photo). */
 const MIN_RETAINED_BYTES: number = 64 * 1_024;
 
 /** The group's saved values, and the contexts of its signatures. */
 interface Stored {
   readonly saved: ReadonlyMap<string, unknown>;
   readonly contexts: readonly Uint8Array[];
-  /** The most that the group may have on disk. */
+  /** The most bytes that the group may have on disk. */
   readonly maxSavedBytes: number;
-  /** The tombstones have changed. */
+  /** Called when the set of tombstones has changed. */
   tombstonesChanged(): void;
-  /** The content of this entry has to leave the store's files and the keepers, too. */
+  /** Has the content of this entry purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
 }
 
@@ -55,14 +58,14 @@ export class MessageStore {
   readonly blocks: Blocks;
   readonly tombstones: Tombstones;
   readonly apps: AppEntries;
-  /** Set in a group with roles. */
+  /** The quota for entries of readers, which the app never sees. It is set only in a group with roles. */
   voids: VoidQuota | undefined;
-  /** New for the app. */
+  /** The entries of the current event that have yet to be reported to the handle. */
   #fresh: Entry[] = [];
   /** Entries whose erased forms are in {@link #fresh}. */
   readonly #replaced: Entry[] = [];
 
-  /** @param outcome what follows from the current event */
+  /** @param outcome returns the effects of the current event */
   constructor(
     our: PeerId,
     log: MessageLog,
@@ -124,10 +127,10 @@ export class MessageStore {
     });
   }
 
-  /** All that the app may read, tombstones included. Each author's are by number. */
+  /** All entries that the app may read, tombstones included. Each author's are sorted by number. */
   get entries(): readonly Entry[] {
     const all = this.#log.entries;
-    // To look at each takes longer than everything else at the start.
+    // Filtering decodes every entry, which takes longer than the rest of a start, so it is skipped if possible.
     const entries = this.#log.hasExtended ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
     const more = this.tombstones.entries.filter(({ author, number }) => this.#log.get(author, number) === undefined);
     if (more.length === 0) return entries;
@@ -145,7 +148,7 @@ export class MessageStore {
     this.#prune();
   }
 
-  /** Tells the app that the device is full. @returns what it can still store */
+  /** Warns the app that the device is full. @returns the lower retention that still fits */
   shrink(): Retention {
     const bytes = Math.floor(this.#log.bytes * STILL_FITS);
     const isFull = bytes < MIN_RETAINED_BYTES || this.#retention.isFull === true;
@@ -159,7 +162,7 @@ export class MessageStore {
     return this.#eraser?.accepts(entry) !== false;
   }
 
-  /** @returns whether the message is stored, and was not before */
+  /** Stores a verified message. @returns whether it is stored now, and was not before */
   take(given: Entry, nowMs: number): boolean {
     const arrived = seen(given, nowMs);
     const entry = this.#eraser === undefined ? arrived : this.#eraser.arrived(arrived);
@@ -192,7 +195,7 @@ export class MessageStore {
     return true;
   }
 
-  /** The members changed, and with them the messages that count. @returns the dropped ones */
+  /** Drops the messages that no longer count after a change of the members. @returns the dropped messages */
   recount(): readonly Entry[] {
     const dropped = this.#log.recount();
     this.#drop(dropped, false);
@@ -202,7 +205,7 @@ export class MessageStore {
     return [...dropped, ...unproven];
   }
 
-  /** Saves what came with this event, and tells the app. */
+  /** Applies the event's take-backs, saves its messages, and reports them. Call it at the end of each event. */
   flush(): void {
     if (this.#eraser?.flush() === true) {
       // A take-back may be longer than the content that it replaces.
@@ -220,7 +223,7 @@ export class MessageStore {
     if (this.#fresh.length > 0) this.#outcome().updates.push({ type: 'messages', entries: this.#fresh.splice(0) });
   }
 
-  /** Each message names the one before it. */
+  /** Checks the hash link between consecutive messages of an author, and reports a mismatch as equivocation. */
   #compare(before: Entry | undefined, after: Entry | undefined): void {
     if (before === undefined || after === undefined || after.link === '' || isLinkTo(after.link, before.signed)) return;
     this.#save(brokenKey(after.author), before.number);
@@ -229,7 +232,7 @@ export class MessageStore {
     this.#outcome().updates.push({ type: 'event', event: { name: 'two-faced', person, reason } });
   }
 
-  /** To the app, the message is dropped and an erased one comes, so that no cache holds on to the content. */
+  /** Erases an entry. The handle sees a drop and then a new entry, so that no cache retains the content. */
   #replace(entry: Entry, erased: Entry): void {
     this.#log.replace(erased);
     this.voids?.changed([erased]);
@@ -266,7 +269,10 @@ export class MessageStore {
     return isOwn && number > this.#log.floor(author) ? [author, number] : undefined;
   }
 
-  /** @param forGood they must not come back */
+  /**
+   * Deletes entries that have left the log, and retains their take-backs.
+   * @param forGood true if they were pruned, and must not come back
+   */
   #drop(entries: readonly Entry[], forGood: boolean): void {
     if (entries.length === 0) return;
     this.voids?.changed(entries);

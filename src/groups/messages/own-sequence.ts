@@ -1,16 +1,16 @@
-/** Decides which number and which place in the order our next message gets. Pure. */
+/** Chooses the sequence number and the Lamport timestamp of this device's next message. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry, MessageLog } from './log.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
 /**
- * How far the clocks of members may be apart, in ms. Nodes whose clocks differ by more do not connect. So a time that
- * is further ahead is of a clock that was wrong, and we do not follow it.
+ * The greatest clock skew between members, in ms: nodes whose clocks differ by more do not connect. A timestamp that is
+ * further ahead comes from a wrong clock, and is ignored.
  */
 const MAX_AHEAD_MS: number = 24 * 3_600_000;
-/** 2023, before the first group. A clock without a battery starts earlier, and knows less than any message. */
+/** The start of 2023, before any group existed. An earlier clock has been reset, and cannot judge timestamps. */
 const FIRST_GROUP_MS = 1_672_531_200_000;
-/** How many of our own messages a neighbour may know that we do not (our choice). */
+/** The most messages of this device that a neighbour may claim beyond those stored here (our choice). */
 const MAX_LOST = 100_000;
 
 export class OwnSequence {
@@ -18,10 +18,13 @@ export class OwnSequence {
   readonly #log: MessageLog;
   /** The next message has at least this number. */
   #from: number;
-  /** The next message sorts after this, although the log may not have our earlier ones back yet. */
+  /** The last timestamp of an earlier membership. The next message sorts after it, even if the log lacks that one. */
   readonly #pastOrder: number;
 
-  /** @param from what {@link skipTo} returned @param past if this device has left the group before */
+  /**
+   * @param from the saved result of {@link skipTo}
+   * @param past set if this device has left the group before
+   */
   constructor(our: PeerId, log: MessageLog, from: number = 1, past?: PastMembership) {
     this.#our = our;
     this.#log = log;
@@ -29,10 +32,10 @@ export class OwnSequence {
     this.#pastOrder = past?.order ?? 0;
   }
 
-  /** @param nowMs 0 if no clock takes part in the order */
+  /** The position of the next message. @param nowMs the wall clock, or 0 if the group orders by a counter alone */
   next(nowMs: number): { readonly number: number; readonly order: number; readonly before: Entry | undefined } {
     const number = Math.max(this.#log.high(this.#our) + 1, this.#from);
-    // After everything that we have seen, so that an answer never sorts before its question.
+    // The timestamp exceeds all that this device has seen, so that a reply never sorts before its question.
     return {
       number,
       order: Math.max(
@@ -45,8 +48,8 @@ export class OwnSequence {
   }
 
   /**
-   * A neighbour says which messages it has. If this device was restored from a backup, some of ours are among them that
-   * we lack. We must not use their numbers again.
+   * Reads a neighbour's version vector. After a restore from a backup it may name messages of this device that are
+   * missing here, whose numbers must not be reused.
    */
   recall(summary: unknown): void {
     const line = (summary as Readonly<Record<PeerId, unknown>> | undefined)?.[this.#our];
@@ -56,7 +59,7 @@ export class OwnSequence {
   }
 
   /**
-   * Uses no number below this one. After a restore that is the time, since no lost message can have one so high.
+   * Skips all numbers below this one. After a restore it is the time in ms, which no lost message can have reached.
    * @returns the number to save
    */
   skipTo(number: number): number {
@@ -65,7 +68,7 @@ export class OwnSequence {
   }
 }
 
-/** The latest time that we follow. */
+/** The highest timestamp that is plausible at this time. */
 function limitAt(nowMs: number): number {
   return nowMs < FIRST_GROUP_MS ? Infinity : nowMs + MAX_AHEAD_MS;
 }

@@ -1,6 +1,7 @@
 /**
- * Tells authors that their messages are on this device's disk. Shell. A neighbour who can read it gets a Receipt record
- * in a frame of the topic. For all others, the core sends a `have` or signs a `got` a moment later.
+ * Sends delivery receipts once messages are on this device's disk. An author who is a neighbour, and can read one, gets
+ * a Receipt record in a frame of the topic. For all others, the core sends a `have` or signs a `got` a moment later.
+ * I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -16,13 +17,13 @@ export interface ReceiptSenderPort {
   readonly our: PeerId;
   readonly clock: Clock;
   topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
-  /** See `directReceipt`. */
+  /** The unsigned receipt for an author, if it takes one. See `directReceipt` in `group-receipts.ts`. */
   lineFor(author: PeerId): readonly number[] | undefined;
   /** Has the core send its receipts to these authors. */
   sendReceipts(authors: readonly PeerId[]): void;
 }
 
-/** By author: its line of our version vector, if it takes that as a receipt. */
+/** For each author: its line of this device's version vector, or `undefined` if it needs a signed receipt. */
 export type DueReceipts = ReadonlyMap<PeerId, readonly number[] | undefined>;
 
 export class ReceiptSender {
@@ -36,7 +37,10 @@ export class ReceiptSender {
     this.#port = port;
   }
 
-  /** Call it right after an event: by the time that it is on disk, the log may hold messages that are not. */
+  /**
+   * The receipts that an event's messages call for. Call it right after the event: by the time of its commit, the log
+   * may hold later messages that are not on disk.
+   */
   dueFor(updates: readonly GroupUpdate[]): DueReceipts {
     const due = new Map<PeerId, readonly number[] | undefined>();
     for (const one of updates)
@@ -46,7 +50,7 @@ export class ReceiptSender {
     return due;
   }
 
-  /** Call it once that event is on disk. */
+  /** Sends the receipts from {@link dueFor}. Call it once their event is on disk. */
   send(due: DueReceipts): void {
     for (const [author, line] of due)
       if (line !== undefined && this.#port.topic().sendReceipt(author, encodePayload(line)))
@@ -54,7 +58,7 @@ export class ReceiptSender {
       else this.#gather(author);
   }
 
-  /** A neighbour is gone. If its Receipt may not have left, it gets one through other members. */
+  /** Notes a lost neighbour. If its last Receipt may not have left, it gets one through other members. */
   left(peer: PeerId): void {
     const sinceMs = this.#port.clock.now() - (this.#handedMs.get(peer) ?? -Infinity);
     this.#handedMs.delete(peer);

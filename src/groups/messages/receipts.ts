@@ -1,15 +1,15 @@
-/** Who has our messages: up to which number, for each device of ours. Pure. */
+/** Tallies delivery receipts: up to which number each person has the messages of each device of this user. Sans-I/O. */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isRecord } from '../sync/summaries.ts';
 
-/** What members tell each other: the last number that they have of each author. */
+/** The content of a receipt: the last number that a member has of each author. */
 export type ReceiptNumbers = Readonly<Record<PeerId, number>>;
 
-/** Devices in a group that tells so. In larger ones, everybody would talk about each message (our choice). */
+/** The most devices in a group with receipts (our choice). In a larger one, they would multiply the traffic. */
 export const MAX_RECEIPT_DEVICES = 16;
 
-/** Reads what a member said. */
+/** Parses a member's receipt. Malformed fields are skipped. */
 export function numbersOf(data: unknown): ReceiptNumbers {
   const entries = isRecord(data) ? Object.entries(data) : [];
   return Object.fromEntries(
@@ -18,7 +18,7 @@ export function numbersOf(data: unknown): ReceiptNumbers {
 }
 
 /**
- * The same from the summary of a log. Each line has what is gone, the last number, and the gaps.
+ * Derives a receipt from a version vector: for each author, the last number before the first gap that matters.
  * @param matters whether a gap has messages. One that the author skipped, as after a restore, has none
  */
 export function numbersIn(
@@ -37,21 +37,20 @@ export function numbersIn(
 }
 
 export class Receipts {
-  /** By person. */
   readonly #byPerson: Map<PeerId, ReceiptNumbers>;
-  /** For the message that was asked for last. Those around it have the same. */
+  /** The last result of {@link of}. Adjacent messages usually have the same, and share the array. */
   #last: readonly PeerId[] = [];
 
   constructor(saved: unknown) {
     this.#byPerson = new Map(Object.entries(isRecord(saved) ? saved : {}) as [PeerId, ReceiptNumbers][]);
   }
 
-  /** For the disk. */
+  /** All receipts by person, as plain data to save. */
   get all(): Readonly<Record<PeerId, ReceiptNumbers>> {
     return Object.fromEntries(this.#byPerson);
   }
 
-  /** @returns what this person did not have before: of each author, after the first number up to the last */
+  /** Merges a person's receipt. @returns for each author whose number rose, the previous and the new number */
   add(person: PeerId, numbers: ReceiptNumbers): readonly (readonly [author: PeerId, after: number, upTo: number])[] {
     const before = this.#byPerson.get(person) ?? {};
     const advances = (Object.entries(numbers) as [PeerId, number][])
@@ -65,7 +64,7 @@ export class Receipts {
     return advances;
   }
 
-  /** The people who have that message of ours. */
+  /** The people who have this message. */
   of(author: PeerId, number: number): readonly PeerId[] {
     const people: PeerId[] = [];
     for (const [person, numbers] of this.#byPerson) if ((numbers[author] ?? 0) >= number) people.push(person);

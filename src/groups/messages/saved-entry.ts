@@ -1,15 +1,16 @@
+/** Log entries that are decoded from the saved values on first use. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from './log.ts';
 
-/** Messages of one author that are saved together, or a single one. */
+/** Messages of one author under one saved key: a block, or a single message. */
 export interface SavedRun {
   readonly author: PeerId;
-  /** Of each message. */
+  /** The mean size of one message, in bytes. */
   readonly size: number;
   read(author: PeerId, number: number): Entry;
 }
 
-/** A message on disk, which is read when somebody looks at it: a group has thousands that nobody scrolls to. */
+/** A lazily decoded message: a group has thousands that the app never scrolls to. */
 export class SavedEntry implements Entry {
   readonly number: number;
   readonly #run: SavedRun;

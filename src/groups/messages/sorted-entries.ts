@@ -1,4 +1,4 @@
-/** Lists of one author's entries, sorted by number. Pure. */
+/** Binary search and merging for lists of one author's entries, sorted by number. Sans-I/O. */
 
 interface Numbered {
   readonly number: number;
@@ -10,7 +10,7 @@ export function lowerBound(entries: readonly Numbered[], number: number): number
   if (high === 0) return 0;
   const last = entries[high - 1]!.number;
   if (!(last >= number)) return high;
-  // Numbers rise by at least 1.
+  // Numbers rise by at least 1, which bounds the distance from the end.
   let low = Math.max(0, high - 1 - Math.floor(last - number));
   if (entries[low]!.number >= number) return low;
   while (low < high) {

@@ -1,6 +1,6 @@
 /**
  * Tombstones: signed take-backs that the log has dropped, because it was full or their author was removed. Members go
- * on replicating them, since somebody who was away, or an old backup, may still have the message and not its take-back.
+ * on replicating them, since an offline member or a backup may still have the message and not its take-back.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
@@ -12,29 +12,31 @@ import { listOf } from './wire.ts';
 
 /** The name of the replica, and the key under which it is saved. */
 export const TOMBSTONES = 'retractions';
-/** Tombstones of a group (our choice: 17 KiB of summary). Past it, the person who has most loses the oldest. */
+/**
+ * The most tombstones of a group (our choice: 17 KiB of summary). Past it, the person with the most loses the oldest.
+ */
 const MAX_TOMBSTONES = 512;
-/** An honest take-back of group protocol v2 has half as many bytes. */
+/** The largest tombstone under group protocol v2, in bytes. An honest take-back has half as many. */
 const MAX_BYTES = 512;
-/** The same since v3, whose hashes are longer. */
+/** The largest take-back since group protocol v3, whose hashes are longer, in bytes. */
 export const MAX_TAKE_BACK_BYTES = 1_024;
 
 export interface TombstonesPort {
   /** `undefined` for a device that was never a member. */
   personOf(device: PeerId): PeerId | undefined;
-  /** The entries with valid signatures among these. */
+  /** Decodes the list, and returns the entries whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   save(list: readonly Uint8Array[]): void;
-  /** A member gave these tombstones. */
+  /** Called with the new tombstones from a member's delta. */
   came(entries: readonly Entry[]): void;
-  /** There is no room for these any more. */
+  /** Called with the tombstones that the limit has evicted. */
   evicted(entries: readonly Entry[]): void;
 }
 
 export class Tombstones implements SetReplica {
   readonly isSet = true;
   readonly #port: TombstonesPort;
-  /** By hash. */
+  /** The tombstones, by their short hash. */
   readonly #all: Map<string, Entry>;
 
   constructor(port: TombstonesPort, saved: readonly Entry[]) {
@@ -46,7 +48,7 @@ export class Tombstones implements SetReplica {
     return [...this.#all.values()];
   }
 
-  /** Keeps the take-backs among these entries. @returns those that it holds now */
+  /** Retains the take-backs among these entries. @returns those that are not evicted at once */
   retain(entries: readonly Entry[]): readonly Entry[] {
     const kept = entries.filter(({ changes, signed }) => changes?.isTakenBack === true && fits(signed));
     if (kept.length === 0) return kept;
@@ -81,7 +83,7 @@ export class Tombstones implements SetReplica {
     return added.length > 0;
   }
 
-  /** The same choice at every member, so that all end with the same set. */
+  /** Evicts one tombstone. The choice is deterministic, so that all members converge on the same set. */
   #evictOne(): void {
     const byPerson = new Map<string, (readonly [string, Entry])[]>();
     for (const pair of this.#all) {

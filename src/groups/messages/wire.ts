@@ -1,8 +1,9 @@
 /**
- * Reads what members sign and send to each other. A bad one is `undefined`; nothing here throws.
+ * Codecs for the messages of a group: stored ones of v1 and v2, ephemeral ones, and sync messages. Malformed input
+ * yields `undefined`, and no decoder throws.
  *
- * Members have different versions. So fields that we do not know do no harm, and whatever a member signed stays as it
- * is. Release 8aa7245 is stricter: it refuses what has another field. {@link Entry.isExtended} marks what it cannot read.
+ * Members run different releases. So unknown fields are ignored, and signed bytes are never re-encoded. Release 8aa7245
+ * is stricter, and refuses an unknown field. {@link Entry.isExtended} marks the messages that it cannot read.
  */
 import * as z from 'zod/mini';
 import { readHex } from '../../base/ids.ts';
@@ -33,18 +34,18 @@ const message = z.discriminatedUnion('type', [
 ]) satisfies z.ZodMiniType<SyncMessage, unknown>;
 
 export const MAX_KIND_CHARACTERS = 80;
-/** More messages than anybody writes, and later than any time in ms since 1970. */
+/** The cap on a Lamport counter: more messages than any group has, and later than any time in ms since 1970. */
 const MAX_ORDER: number = 2 ** 42;
-/** Enough to tell two messages with one number apart. */
+/** The hex digits of its target's hash in a v2 change: enough to tell two messages with one number apart. */
 const CHANGE_HASH_DIGITS = 8;
 
-/** Where a new message stands. */
+/** The position of a new message in its author's log and in the group's order. */
 interface Position {
   readonly author: PeerId;
   readonly number: number;
   readonly order: number;
   readonly at: number;
-  /** The author's message before it. */
+  /** The author's previous message, if it is stored. */
   readonly before: Entry | undefined;
 }
 
@@ -61,14 +62,14 @@ export interface MessageCodec {
   signed(position: Position, fields: MessageFields, sign: (body: unknown) => Uint8Array): Entry;
 }
 
-/** The format of group protocol v1: number, time, data and link. The time is also the place in the order. */
+/** The format of group protocol v1: number, time, data and link. The time is also the sort key. */
 export const TIMED_MESSAGES: MessageCodec = {
   entryOf: timedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
   signed: (position, fields, sign) => inlineEntry({ ...position, at: position.order }, fields, sign),
 };
 
-/** The format of v2, which adds a Lamport timestamp and the optional fields of {@link MessageFields}. It also reads v1's. */
+/** The format of v2, which adds a Lamport timestamp and the optional {@link MessageFields}. It also reads v1's. */
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
@@ -88,8 +89,8 @@ function countedEntryOf(signed: Uint8Array): Entry | undefined {
 }
 
 /**
- * Reads the signed fields of a message. By hand, since a schema takes as long as everything else that a newcomer does
- * with 10,000 messages.
+ * Parses the signed fields of a message. It uses no schema, which would double the time that a newcomer needs for
+ * 10,000 messages.
  */
 export function entryIn(
   body: readonly unknown[],
@@ -102,9 +103,9 @@ export function entryIn(
   const author = authorOf(signed);
   if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
     return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
-  // Somebody who counts too far cannot be the last one for ever: from there on, the time decides.
+  // An inflated counter must not sort last for ever, so from the cap on, the time decides.
   const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
-  // Somebody may have said it under v1, and the group has moved since.
+  // A body of four fields was signed under v1, before the group's upgrade, and sorts by its time.
   const order = body.length === 4 ? at : counted;
   const entry: Entry = {
     author,
@@ -131,7 +132,7 @@ function inlineEntry(
   return ownEntry(position, fields, link, sign(messageBody(number, at, fields.data, fields, link, ...count)));
 }
 
-/** The entry of a message that this device has just signed. A spread of `said` would take V8's slow path. */
+/** The entry of a message that this device has just signed. A spread of `fields` would take V8's slow path. */
 export function ownEntry(position: Position, said: MessageFields, link: Uint8Array, signed: Uint8Array): Entry {
   const { author, number, order, at, before } = position;
   const fields = { author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
@@ -148,7 +149,9 @@ function withShortChange(fields: MessageFields): MessageFields {
   };
 }
 
-/** Each message names the one before it, so one signature proves a whole run of its author. */
+/**
+ * Verifies a list of messages. Each names the one before by its hash, so one signature proves an author's whole run.
+ */
 export function provenIn(
   list: readonly Uint8Array[],
   entryOf: (signed: Uint8Array) => Entry | undefined,
@@ -167,20 +170,20 @@ export function provenIn(
 }
 
 /**
- * Something that a member says to those who are online: a message that nobody keeps, a sign of life, a change of shared
- * data.
+ * A message for the members who are online, which none of them stores: an app's message, a heartbeat, or a change of
+ * shared data.
  */
 export interface EphemeralMessage {
   readonly author: PeerId;
   readonly kind: string;
-  /** Rises with each one of its author. */
+  /** A timestamp that rises with each ephemeral message of the author. */
   readonly number: number;
   readonly data: unknown;
-  /** As its author signed it. */
+  /** The message as its author signed it. */
   readonly signed?: Uint8Array;
 }
 
-/** Reads its kind, its number and its data. Check the signature as well. */
+/** Decodes an ephemeral message. It does not verify the signature. */
 export function ephemeralOf(signed: Uint8Array): EphemeralMessage | undefined {
   const body = bodyOf(signed);
   if (!Array.isArray(body) || body.length < 3) return undefined;
@@ -193,12 +196,12 @@ function isNatural(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Several messages of one moment, each in bytes. The first version reads one at a time. */
+/** Packs several encoded sync messages into one. Sync version 1 reads no packets, so a single message stays bare. */
 export function packetOf(messages: readonly Uint8Array[]): Uint8Array {
   return messages.length === 1 ? messages[0]! : encodePayload({ type: 'packet', messages });
 }
 
-/** Reads one message, or a packet of them. Those that only later versions know are left out. */
+/** Decodes one sync message, or a packet of them. Unknown and malformed ones are skipped. */
 export function syncMessagesOf(bytes: Uint8Array): readonly SyncMessage[] {
   const data = dataIn(bytes);
   const { type, messages } = (data ?? {}) as Readonly<Record<string, unknown>>;
@@ -206,7 +209,7 @@ export function syncMessagesOf(bytes: Uint8Array): readonly SyncMessage[] {
   return list.flatMap((one) => message.safeParse(one).data ?? []);
 }
 
-/** Reads a list of signed bytes. Empty if it is none. */
+/** Decodes a list of byte strings. Any other input yields an empty list. */
 export function listOf(bytes: Uint8Array): readonly Uint8Array[] {
   const list = dataIn(bytes);
   return Array.isArray(list) && list.every(isBytes) ? list : [];

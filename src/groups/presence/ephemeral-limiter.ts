@@ -1,24 +1,27 @@
-/** Gives each member of a group a fair share of what only matters now: cursors, typing, signs of life. Pure. */
+/**
+ * Rate limiting and replay protection for ephemeral messages: a token bucket and a window of numbers for each device.
+ * docs/protocol/ephemeral.md has the rules. Sans-I/O.
+ */
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 
-/** What each device may send at once, and then in a second (our choice). */
+/** The ephemeral messages that each device may send in a burst, and then in each second (our choice). */
 export const BURST = 200;
 const PER_SECOND = 50;
-/** Numbers may be this far behind the highest one, in ms: two ways through the group differ by less. */
+/** How far a number may be behind the device's highest, in ms: the delays of two paths in a group differ by less. */
 const LATE_MS = 5_000;
-/** A number this close to our time is of a message from now, in ms (our choice: clocks that are right are closer). */
+/** A number this close to the local clock counts as current, in ms (our choice: correct clocks are closer). */
 const NOW_MS = 60_000;
-/** A number this far behind our time is of an old message, in ms: twice as far as neighbours' clocks may be apart. */
+/** A number this far behind the local clock is stale, in ms: twice the clock skew that neighbours may have. */
 const OLD_MS: number = 48 * 3_600_000;
-/** Devices that we remember: more than a group has. */
+/** The most devices that are tracked: more than a group has. */
 const MAX_DEVICES = 1_024;
 
 interface Share {
   readonly budget: TokenBucket;
   /** The highest number so far. Numbers are times by the device's clock. */
   highest: number;
-  /** The first and the highest one since that clock was last set back. */
+  /** The first and the highest number since the device's clock was last set back. */
   first: number;
   last: number;
 }
@@ -26,7 +29,7 @@ interface Share {
 export class EphemeralLimiter {
   readonly #shares = new Map<string, Share>();
 
-  /** Whether to take another one of that device. Old ones are refused, since somebody may have recorded them. */
+  /** Whether to accept another ephemeral message of the device. A stale number is refused as a possible replay. */
   admits(device: string, number: number, nowMs: number): boolean {
     const share = this.#shares.get(device) ?? {
       budget: new TokenBucket(PER_SECOND, BURST, nowMs),
@@ -38,7 +41,7 @@ export class EphemeralLimiter {
     this.#shares.set(device, share);
     keepNewest(this.#shares, MAX_DEVICES);
     if (share.budget.refill(nowMs) < 1 || number < nowMs - OLD_MS) return false;
-    // Devices of the first version number by their clock alone, so their numbers fall when it is set right.
+    // Release 8aa7245 numbers by its clock alone, so its numbers fall when that clock is corrected.
     const isSetBack = number < share.first - LATE_MS && isNow(number, nowMs);
     if (!isSetBack && !isInTurn(number, share, nowMs)) return false;
     if (isSetBack) Object.assign(share, { first: number, last: number });
@@ -51,7 +54,7 @@ export class EphemeralLimiter {
 
 function isInTurn(number: number, { highest, last }: Share, nowMs: number): boolean {
   if (number < last - LATE_MS) return false;
-  // Somebody may have recorded messages from before the clock was set back.
+  // Messages from before the clock was set back could be replayed.
   return last === highest || number > highest || isNow(number, nowMs);
 }
 

@@ -1,6 +1,7 @@
 /**
- * What only matters now, in one group: cursors, typing, signs of life. Sends ours, and judges those of others. Nothing
- * of it is on disk but the last number, so whoever is away never gets it.
+ * Ephemeral messages of one group, such as cursors, typing and heartbeats (docs/protocol/ephemeral.md). It signs this
+ * device's, and verifies and rate-limits those of others. Only the last number is saved, so an offline member never
+ * gets them.
  */
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -21,11 +22,11 @@ import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
 import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** In place of an author whom we do not know. All of them have one share. */
+/** The limiter's key for all unknown authors, who share one rate limit. */
 const SOMEBODY = 'somebody';
-/** More than signing and encrypting add to a message. */
+/** An upper bound on the bytes that signing and encrypting add to a message. */
 const ENVELOPE_BYTES = 256;
-/** Under this name, a newcomer gets the last signs of life of all. */
+/** The name of the unrequested `give` in which a device that comes online gets the last heartbeats of all others. */
 export const HEARTBEATS = 'signs';
 
 export interface EphemeralMessagesPort {
@@ -37,10 +38,10 @@ export interface EphemeralMessagesPort {
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'speaks'>;
   sign(body: unknown): Uint8Array;
   isGenuine(bytes: Uint8Array): boolean;
-  /** What follows from the current event. */
+  /** The effects of the current event. */
   outcome(): EventOutcome;
   give(to: PeerId, message: SyncMessage): void;
-  /** Takes genuine statements about members. */
+  /** Merges membership statements that a heartbeat carried. */
   learn(statements: readonly Uint8Array[]): void;
 }
 
@@ -49,17 +50,21 @@ export class EphemeralMessages {
   readonly #port: EphemeralMessagesPort;
   readonly #limiter = new EphemeralLimiter();
   readonly #numbers: EphemeralNumbers;
-  /** The status in our last heartbeat. */
+  /** The status in this device's last heartbeat. */
   #status: unknown;
 
-  /** @param lastNumber on disk */
+  /** @param lastNumber the saved number of this device's last ephemeral message */
   constructor(port: EphemeralMessagesPort, lastNumber: number | undefined, nowMs: number) {
     this.#port = port;
     this.heartbeats = new HeartbeatTracker(port.log, port.members);
     this.#numbers = new EphemeralNumbers(lastNumber, nowMs);
   }
 
-  /** @returns its number, unless it is refused @throws HearsayError `HEARSAY_TOO_LARGE` */
+  /**
+   * Signs, encrypts and broadcasts an ephemeral message.
+   * @returns its number, unless it is refused
+   * @throws HearsayError `HEARSAY_TOO_LARGE`
+   */
   send(kind: string, data: unknown, nowMs: number, isRoutine: boolean = false): number | undefined {
     const { our, members, ring, maxRumorBytes } = this.#port;
     const outcome = this.#port.outcome();
@@ -82,11 +87,11 @@ export class EphemeralMessages {
     return number;
   }
 
-  /** A sign of life, with the number of our last message. */
+  /** Broadcasts a heartbeat, with the number of this device's last stored message. */
   sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined, nowMs: number): void {
     const { our, sync, maxRumorBytes } = this.#port;
     const heartbeat = this.heartbeats.next(our, status, plan, sync.neighbours);
-    // Beside a large status, statements wait for a later sign. Neighbours get them by anti-entropy anyway.
+    // Beside a large status, statements wait for a later heartbeat. Neighbours get them by anti-entropy anyway.
     const fits = !('statements' in heartbeat) || encodePayload(heartbeat).length + ENVELOPE_BYTES <= maxRumorBytes;
     const isRoutine = plan?.isRoutine === true && !('statements' in heartbeat) && isSame(status, this.#status);
     this.send('here', fits ? heartbeat : { ...heartbeat, statements: undefined }, nowMs, isRoutine);
@@ -95,10 +100,11 @@ export class EphemeralMessages {
   }
 
   /**
-   * An author's own link proves as much as its signature, so that is not checked. None of this is stored, and whoever
-   * gets it from us checks the signature: with a wrong one, the author only keeps its own words from travelling on.
-   * @param from the neighbour whose link brought it
-   * @returns whether it may travel on
+   * Verifies and applies a decrypted ephemeral message. The signature is not checked if the author's own link delivered
+   * it, since the link proves as much. Nothing is stored, and the next receiver does check, so a wrong signature only
+   * stops the author's own message from spreading.
+   * @param from the neighbour whose link delivered it
+   * @returns whether it may be forwarded
    */
   receive(bytes: Uint8Array, nowMs: number, from?: PeerId): boolean {
     const { our, members } = this.#port;
@@ -115,7 +121,7 @@ export class EphemeralMessages {
     return true;
   }
 
-  /** A neighbour gives us the last signs of those who were there before us. */
+  /** Applies the last heartbeats of the online devices, which a neighbour sends when this device comes online. */
   receiveForwarded(heartbeats: readonly Uint8Array[], nowMs: number): void {
     for (const ephemeral of heartbeats.flatMap((one) => (this.#port.isGenuine(one) ? (ephemeralOf(one) ?? []) : []))) {
       if (
@@ -129,15 +135,15 @@ export class EphemeralMessages {
     }
   }
 
-  /** Not if it is by somebody who was removed, too much, or too old. */
+  /** False for a message of a removed device, for one over the rate limit, and for a stale one. */
   #isWelcome({ author, number }: EphemeralMessage, nowMs: number): boolean {
     const { members } = this.#port;
-    // Their clocks differ, so the number of one says nothing about that of another.
+    // The clocks of unknown authors differ, so their numbers cannot be compared, and only the rate is limited.
     if (!members.members.has(author)) return this.#limiter.admits(SOMEBODY, nowMs, nowMs);
     return members.isIn(author) && this.#limiter.admits(author, number, nowMs);
   }
 
-  /** @returns who shall tell the author who is there */
+  /** Applies a member's heartbeat. @returns the neighbour that its author asks for the list of online devices */
   #receiveHeartbeat(ephemeral: EphemeralMessage, nowMs: number): unknown {
     const { version, statements, teller } = this.heartbeats.receive(ephemeral, nowMs);
     this.#port.sync.speaks(ephemeral.author, version);

@@ -1,23 +1,24 @@
 /**
- * Numbers what only matters now. A number is a time, so that it tells old messages from new ones. It rises with each
- * message, also after somebody has set our clock back: members refuse lower numbers than they know. Pure.
+ * Sequence numbers for this device's ephemeral messages. A number is a timestamp, so receivers can detect replays. It
+ * rises with each message, also after the clock was set back, because members refuse lower numbers than they have seen.
+ * Sans-I/O.
  */
 
-/** How far the number on disk may be behind, in ms (our choice: one more write a minute). */
+/** How far the saved number may lag behind the last one, in ms (our choice: one more write a minute). */
 const SAVE_EVERY_MS = 60_000;
-/** Messages of one moment count on from each other. Past this, the clock has gone back, in ms. */
+/** A burst of messages may run this far ahead of the clock, in ms. A larger lead means that the clock was set back. */
 const MOMENT_MS = 1_000;
 
 export class EphemeralNumbers {
   #last = 0;
   #saved: number;
-  /** How far the numbers are ahead of the clock. */
+  /** The offset of the numbers from the clock, in ms. It is 0 unless the clock was set back. */
   #aheadMs = 0;
 
   /** @param saved the last number on disk */
   constructor(saved: number = 0, nowMs: number = saved) {
     this.#saved = saved;
-    // The clock has gone back since. The last number was less than this.
+    // The clock was set back since the last run, whose numbers were all below this bound.
     if (nowMs < saved) this.#last = saved + SAVE_EVERY_MS;
   }
 
@@ -27,7 +28,7 @@ export class EphemeralNumbers {
     return this.#last;
   }
 
-  /** @returns the number to save, if it is time for that */
+  /** The number to save, at most once in {@link SAVE_EVERY_MS}. Reading it counts as saving it. */
   get toSave(): number | undefined {
     if (this.#last < this.#saved + SAVE_EVERY_MS) return undefined;
     this.#saved = this.#last;

@@ -1,7 +1,8 @@
 /**
- * What members say about themselves now and then: their status, the number of their last message, and their version.
- * These signs reach everybody who is online, also through members with the first version. So they also carry statements
- * that those do not pass on. Whoever comes gets the last ones of all from one neighbour. Pure.
+ * Builds and reads the content of heartbeats: a device's status, the number of its last message, and its sync version.
+ * Heartbeats reach all online members, also through nodes of release 8aa7245, so they carry the membership statements
+ * that those nodes do not forward. A device that comes online gets everybody's last heartbeat from one neighbour.
+ * Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
@@ -14,30 +15,30 @@ import { PART_BYTES } from '../sync/summaries.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';
 
-/** Statements in one sign (our choice: with 4 KiB each, they leave room for the status). */
+/** The most statements in one heartbeat (our choice: with 4 KiB each, they leave room for the status). */
 const MAX_STATEMENTS = 4;
-/** How often we take statements of one member from signs, in ms (our choice: each costs as much as a new member). */
+/** How often one member's heartbeats may deliver statements, in ms (our choice: each costs as much as a new member). */
 const STATEMENTS_EVERY_MS = 5_000;
-/** Signs that we remember: as many as a group has devices. */
+/** The most heartbeats that are retained: as many as a group has devices. */
 const MAX_HEARTBEATS = 256;
 
 interface StoredHeartbeat {
   readonly number: number;
   readonly signed: Uint8Array;
-  /** By then, there should be another one. */
+  /** The time by which the device's next heartbeat is due, in ms. */
   readonly untilMs: number;
 }
 
 export class HeartbeatTracker {
   readonly #log: MessageLog;
   readonly #members: Pick<MembershipLog, 'members' | 'newest'>;
-  /** The last numbers that members claim to have written, since the last tick. */
+  /** The last message numbers that members have claimed in heartbeats since the last tick. */
   readonly #claims = new Map<PeerId, number>();
-  /** Members who gave a sign, and so may get ours. With the time at which we last took their statements. */
+  /** When each member's statements were last accepted, in ms. A member not listed here has yet to get this device's. */
   readonly #statementsTakenMs = new Map<PeerId, number>();
-  /** For which last number of each member we have looked for gaps. What a restored backup skipped stays one. */
+  /** The claimed number for which each member's gaps were last requested. Numbers that a restore skipped stay a gap. */
   readonly #searched = new Map<PeerId, number>();
-  /** The last ones, also ours. */
+  /** The last heartbeat of each device, this one included. */
   readonly #latest = new Map<PeerId, StoredHeartbeat>();
   #hasUnsentStatements = true;
 
@@ -47,8 +48,8 @@ export class HeartbeatTracker {
   }
 
   /**
-   * What our next sign says.
-   * @param neighbours the first one tells us who is there, if we are new
+   * The data of this device's next heartbeat.
+   * @param neighbours if this device has just come online, it asks the first one for the online devices
    */
   next(
     our: PeerId,
@@ -68,19 +69,20 @@ export class HeartbeatTracker {
     };
   }
 
-  /** Our last sign is on its way. */
+  /** Call it once the heartbeat from {@link next} is sent, so that the next one omits the statements. */
   sent(): void {
     this.#hasUnsentStatements = false;
   }
 
-  /** We have made another statement. */
+  /** Call it when this device has signed a statement, so that its next heartbeat carries it. */
   statementSigned(): void {
     this.#hasUnsentStatements = true;
   }
 
   /**
-   * A member gave a sign.
-   * @returns its version, at most every few seconds its statements, and whom it asks who is there
+   * Notes a member's heartbeat.
+   * @returns its sync version, its statements (at most every few seconds), and the neighbour that it asks for the
+   *   online devices
    */
   receive(
     heartbeat: EphemeralMessage,
@@ -99,7 +101,7 @@ export class HeartbeatTracker {
     return { version, statements: list.filter(isBytes), teller };
   }
 
-  /** Remembers a sign until the next one is due. */
+  /** Retains a heartbeat until the device's next one is due. */
   remember({ author, number, data, signed }: EphemeralMessage, nowMs: number): void {
     this.#latest.delete(author);
     const { nextMs } = fieldsOf(data);
@@ -108,7 +110,7 @@ export class HeartbeatTracker {
     keepNewest(this.#latest, MAX_HEARTBEATS);
   }
 
-  /** Whether we lack that sign, and know no later one. */
+  /** Whether a heartbeat is newer than the one that is retained for its author. */
   isNewer({ author, number }: EphemeralMessage): boolean {
     return number > (this.#latest.get(author)?.number ?? 0);
   }
@@ -117,7 +119,7 @@ export class HeartbeatTracker {
     this.#latest.delete(device);
   }
 
-  /** The last signs of all who are there, as many as fit a message, for somebody who has just come. */
+  /** The heartbeats that are not overdue, as many as fit one sync message, for a device that has just come online. */
   all(but: PeerId, nowMs: number): readonly Uint8Array[] {
     let bytes = 0;
     return [...this.#latest].reverse().flatMap(([device, { signed, untilMs }]) => {
@@ -127,7 +129,7 @@ export class HeartbeatTracker {
     });
   }
 
-  /** Whether somebody has written something since the last tick that we lack. */
+  /** Whether a heartbeat since the last tick has named a message that this device lacks. */
   tick(): boolean {
     const claims = [...this.#claims];
     this.#claims.clear();

@@ -14,7 +14,7 @@ import { ANSWER_MS, isArrival, Presence } from './presence.ts';
 import type { ReportedState } from '../api/reported-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** The kinds of ephemeral messages that say who is online: from the device itself, or from a neighbour. */
+/** The kinds of ephemeral messages that affect presence. They come from the device itself, or from a neighbour. */
 export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
 
 /** The part of a group's handle that heartbeats need. */
@@ -45,7 +45,7 @@ export class Heartbeats {
     });
   }
 
-  /** Sends a heartbeat that nobody waits for. @param isNew whether we have yet to learn who is there */
+  /** Sends a heartbeat, and ignores a failure. @param isNew true if this device has yet to learn which are online */
   beat(isNew: boolean = false): void {
     this.#send(isNew).catch(() => undefined);
   }
@@ -58,7 +58,7 @@ export class Heartbeats {
   receive({ author, kind, data }: EphemeralMessage, nowMs: number): void {
     const { presence } = this;
     if (kind === 'here') {
-      // It started anew, or had lost us all. Whatever it showed then is over.
+      // The author has restarted, or had lost all links. Listing it as offline for a moment resets its cursors.
       if (isArrival(data)) this.#listOnline(author);
       if (presence.receive(author, data, nowMs)) this.beat();
     } else if (kind === 'hello') presence.met(author, (data as { readonly status: unknown }).status, nowMs);
@@ -82,7 +82,7 @@ export class Heartbeats {
   #send(isNew: boolean): Promise<void> {
     const plan = this.presence.next(isNew, this.#port.clock.now());
     const data = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
-    // The others forget what we showed, so it is shown again.
+    // Members now forget this device's ephemeral state. Listing it as offline for a moment makes documents resend it.
     if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
     return data;
   }

@@ -2,16 +2,16 @@
 import type { Clock } from '../../base/clock.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 
-/** `show` tells the others at most this often, in ms: a cursor moves smoothly at 20 steps a second. */
+/** The least interval between heartbeats that `show` causes, in ms: a cursor moves smoothly at 20 steps a second. */
 const SHOW_MS = 50;
-/** Room for the rest of a heartbeat, its signature and its encryption. */
+/** Bytes reserved for the other fields of a heartbeat, its signature and its encryption. */
 const HEARTBEAT_BYTES = 1_024;
 /** A heartbeat puts an array and a map around the status. */
 const HEARTBEAT_DEPTH = 2;
 
 export interface OwnStatusPort {
   readonly clock: Clock;
-  /** Sends a heartbeat with the current status. @param isLate it has waited, so a close meanwhile is no error */
+  /** Sends a heartbeat with the current status. @param isLate true if it was delayed, so a closed group is no error */
   send(isLate: boolean): Promise<void> | undefined;
   changed(): void;
 }
@@ -21,9 +21,9 @@ export class OwnStatus {
   #current: unknown = null;
   /** A copy of the current status for `people`, where the app may change it. */
   shown: unknown = null;
-  /** The last status that left the device. */
+  /** The last status that was sent. It becomes the current one again if sending a newer one fails. */
   #sent: unknown = null;
-  /** Settles when the pause after a heartbeat is over, and whatever was shown meanwhile has left. */
+  /** Settles when the pause after a heartbeat is over, and any status that was set meanwhile has been sent. */
   #pause: Promise<void> | undefined;
 
   constructor(port: OwnStatusPort) {
@@ -34,7 +34,7 @@ export class OwnStatus {
     return this.#current;
   }
 
-  /** The first status leaves at once. Those that come soon after it wait, and only the last one counts. */
+  /** Sets the status, throttled: the first is sent at once, and of those within the next pause only the last. */
   async show(given: unknown, maxPayloadBytes: number): Promise<void> {
     const maxBytes = maxPayloadBytes - Math.min(HEARTBEAT_BYTES, maxPayloadBytes >> 1);
     encodePayload(given ?? null, maxBytes, HEARTBEAT_DEPTH);

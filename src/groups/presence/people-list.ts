@@ -1,4 +1,4 @@
-/** Who is in a group, and who of them is here now, as the app sees it. */
+/** The app's lists of a group's people and of the online devices. Each emits only when it has changed. */
 import { BehaviorSubject } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
 import type { Person } from '../group.ts';
@@ -9,7 +9,7 @@ export interface PresenceSnapshot {
   readonly our: PeerId;
   readonly nowMs: number;
   readonly presence: Presence;
-  /** We are online if we have a link to somebody. */
+  /** This device counts as online if it has a neighbour. */
   readonly hasNeighbours: boolean;
 }
 
@@ -18,7 +18,7 @@ export class PeopleList {
   /** The devices that are online. */
   readonly online$: BehaviorSubject<ReadonlySet<PeerId>> = new BehaviorSubject<ReadonlySet<PeerId>>(new Set());
 
-  /** @param status what our user shows */
+  /** Rebuilds both lists. @param status the status of this device's user */
   list(known: readonly KnownPerson[], muted: ReadonlySet<PeerId>, status: unknown, now: PresenceSnapshot): void {
     const { our, nowMs, presence } = now;
     const people = known
@@ -39,7 +39,7 @@ export class PeopleList {
     this.listOnline(now);
   }
 
-  /** @param but somebody who was gone for a moment */
+  /** Rebuilds the set of online devices. @param but a device to omit, so that subscribers see it go and return */
   listOnline({ our, nowMs, presence, hasNeighbours }: PresenceSnapshot, but?: PeerId): void {
     const devices = this.people$.value.flatMap((person) => person.devices);
     const online = devices.filter((device) => (device === our ? hasNeighbours : presence.isOnline(device, nowMs)));

@@ -1,49 +1,50 @@
 /**
- * Which members are online, by the signs of life that their devices send, and when the next one of ours is due. Pure.
+ * A heartbeat failure detector: decides which devices are online, and when this device's next heartbeat is due
+ * (docs/protocol/ephemeral.md). Sans-I/O.
  *
- *   - Each sign says how soon the next one comes. The more devices are online, the longer that takes, so a silent group
- *     costs each device the same, whatever its size. Members of the first version expect one every 10 s. While one of
- *     them is online, everybody keeps to that.
- *   - A device that is late is asked whether it is there. Only if it does not answer is it offline. So the browser may
- *     slow down the timers of a hidden tab: messages still wake it.
+ *   - Each heartbeat announces the deadline of the next. The interval grows with the number of online devices, so an
+ *     idle group costs each device the same, whatever its size. Release 8aa7245 expects a heartbeat every 10 s, and
+ *     while such a device is online, all keep to that.
+ *   - A late device is probed, and is offline only if it does not answer. So a browser may throttle the timers of a
+ *     hidden tab: messages still wake it.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 
-/** How often a device says that it is there, in ms, in a small group and among members of the first version. */
+/** The heartbeat interval, in ms, in a small group and while a device of release 8aa7245 is online. */
 const HEARTBEAT_MS = 10_000;
-/** How often to look whether a sign is due, in ms. */
+/** The interval of a group's tick, which checks whether a heartbeat is due, in ms. */
 export const TICK_MS: number = HEARTBEAT_MS / 2;
-/** Without a sign for this long, a device with the first version counts as offline, in ms: two may get lost. */
+/** A device of release 8aa7245 is offline after this long without a heartbeat, in ms: two may get lost. */
 const LEGACY_ALIVE_MS: number = 2.5 * HEARTBEAT_MS;
-/** In a large group, signs come about this far apart, from all devices together, in ms (our choice: 10 KB a minute). */
+/** The mean gap between the heartbeats of all devices of a large group, in ms (our choice: 10 KB a minute). */
 const APART_MS = 2_000;
-/** Nobody may count as online for longer without a sign, in ms: 256 devices take 8.5 minutes. */
+/** The longest interval that a heartbeat may announce, in ms: 256 devices need 8.5 minutes. */
 const MAX_NEXT_MS = 600_000;
 /** How late timers are on a busy machine, in ms (our choice). */
 const JITTER_MS = 1_000;
-/** A sign may be this late, in ms. */
+/** The grace period after a heartbeat's deadline, in ms. */
 const LATE_MS: number = 2 * JITTER_MS;
-/** A device that was asked has so long to answer, in ms: a little less than two ticks are apart. */
+/** The time that a probed device has to answer, in ms: a little less than one tick. */
 export const ANSWER_MS = 4_500;
-/** If more are late at once, it was us who were away, and a neighbour knows more than they. */
+/** The most probes in a heartbeat. If more devices are late, this one was away, and asks a neighbour instead. */
 const MAX_ASKED = 4;
-/** A newcomer with the first version gets an answer from everybody if there are no more devices (our choice). */
+/** A newcomer of release 8aa7245 gets a heartbeat from every device, in groups up to this size (our choice). */
 const MAX_ANSWERS = 8;
-/** Devices that we remember: more than a group has. */
+/** The most devices that are tracked: more than a group has. */
 const MAX_DEVICES = 1_024;
 
-/** What a sign says besides the status. */
+/** The scheduling fields of this device's next heartbeat. */
 export interface HeartbeatPlan {
-  /** The next one comes within this time, in ms. */
+  /** The following heartbeat comes within this time, in ms. */
   readonly nextMs: number;
-  /** Devices that are late. Each answers with a sign. */
+  /** Late devices to probe. Each answers with a heartbeat. */
   readonly asks: readonly PeerId[];
-  /** We do not know who is there. */
+  /** True if this device does not know which devices are online. */
   readonly isNew: boolean;
   /**
-   * It is sent only because it is due. A device that misses it asks, so it needs no second path. An answer does, and
-   * so does every heartbeat while a member with group protocol v1 is online, who never asks.
+   * True if the heartbeat is sent only because it is due. A device that misses it probes, so it needs no second path.
+   * An answer does, and so does every heartbeat while a device of release 8aa7245 is online, which never probes.
    */
   readonly isRoutine?: boolean;
 }
@@ -51,22 +52,22 @@ export interface HeartbeatPlan {
 interface LastHeartbeat {
   atMs: number;
   readonly status: unknown;
-  /** `undefined` if the device does not say: it has the first version. */
+  /** The announced interval, in ms. `undefined` for release 8aa7245, which announces none. */
   readonly nextMs: number | undefined;
-  /** From then on it is late. */
+  /** The time from which the device is late, in ms. */
   lateMs: number;
-  /** When somebody asked whether it is there. */
+  /** When any member probed the device, in ms. */
   askedMs: number | undefined;
 }
 
 export class Presence {
   readonly #our: PeerId;
-  /** Of the others. */
+  /** The last heartbeat of each other device. */
   readonly #heartbeats = new Map<PeerId, LastHeartbeat>();
-  /** When we gave the last sign, and within what time the next one has to follow. */
+  /** When this device sent its last heartbeat, and the interval that it announced, in ms. */
   #sentMs: number | undefined;
   #nextMs: number = HEARTBEAT_MS;
-  /** A device has asked for our next heartbeat. */
+  /** A member has probed this device, so the next heartbeat is an answer. */
   #isAsked = false;
   #wasRoutine = false;
   /** The latest time that a caller gave. */
@@ -76,14 +77,11 @@ export class Presence {
     this.#our = our;
   }
 
-  /**
-   * A device gives a sign of life.
-   * @returns whether to answer with one of ours
-   */
+  /** Notes a device's heartbeat. @returns whether this device must answer with a heartbeat */
   receive(device: PeerId, data: unknown, nowMs: number): boolean {
     const wasAway = !this.isOnline(device, nowMs);
     const { nextMs } = this.came(device, data, nowMs);
-    // Nobody tells a newcomer with the first version who else is there.
+    // A newcomer of release 8aa7245 gets no list of online devices, so each device answers it.
     const isWaiting = wasAway && nextMs === undefined && this.#heartbeats.size <= MAX_ANSWERS;
     const { asks } = fieldsOf(data);
     if (!Array.isArray(asks)) return isWaiting;
@@ -95,7 +93,7 @@ export class Presence {
     return isWaiting || mustAnswer;
   }
 
-  /** A device is there, as it says itself, or somebody who has its last sign. */
+  /** Notes a device as online, by a heartbeat that it sent or that a neighbour has forwarded. */
   came(device: PeerId, data: unknown, nowMs: number): LastHeartbeat {
     this.#followClock(nowMs);
     const { status = null, nextMs } = fieldsOf(data);
@@ -113,19 +111,19 @@ export class Presence {
     return heartbeat;
   }
 
-  /** A new neighbour shows this, and does not say when its next sign comes. */
+  /** Notes a new neighbour as online. Its `hello` has a status, but announces no interval. */
   met(device: PeerId, status: unknown, nowMs: number): void {
     this.came(device, { status, nextMs: this.#heartbeats.get(device)?.nextMs ?? HEARTBEAT_MS }, nowMs);
   }
 
-  /** The link to a device has ended. Perhaps it is still there, so the next sign asks for it. */
+  /** Notes that the link to a device has ended. It may still be online, so the next heartbeat probes it. */
   lost(device: PeerId, nowMs: number): void {
     this.#followClock(nowMs);
     const heartbeat = this.#heartbeats.get(device);
     if (heartbeat !== undefined) heartbeat.lateMs = Math.min(heartbeat.lateMs, nowMs);
   }
 
-  /** We have no link any more. Those whom we do not hear again soon are offline for us. */
+  /** Notes that this device has lost its last link. All others go offline unless a heartbeat of theirs arrives soon. */
   alone(nowMs: number): void {
     this.#followClock(nowMs);
     this.#ask([...this.#heartbeats.keys()], nowMs);
@@ -135,20 +133,20 @@ export class Presence {
     this.#heartbeats.delete(device);
   }
 
-  /** Whether it is time for our next sign. */
+  /** Whether this device's next heartbeat is due. */
   isDue(nowMs: number): boolean {
     this.#followClock(nowMs);
     if (this.#sentMs === undefined || this.#late(nowMs).length > 0) return true;
     return nowMs + TICK_MS > this.#sentMs + Math.min(this.#nextMs, this.#intervalMs(nowMs)) + JITTER_MS;
   }
 
-  /** Begins our next sign. @param isNew whether we have yet to learn who is there */
+  /** Plans this device's next heartbeat. @param isNew true if it has yet to learn which devices are online */
   next(isNew: boolean, nowMs: number): HeartbeatPlan {
     this.#followClock(nowMs);
     const late = this.#late(nowMs);
     this.#ask(late, nowMs);
     const wasAway = late.length > MAX_ASKED;
-    // Whatever is new is said again soon, and then less and less often: some may have missed it.
+    // After a change the interval starts short, and then doubles, since some members may have missed the change.
     const sinceMs = isNew || this.#sentMs === undefined ? 0 : nowMs - this.#sentMs;
     this.#nextMs = Math.max(HEARTBEAT_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
     this.#sentMs = nowMs;
@@ -165,12 +163,12 @@ export class Presence {
     return heartbeat.askedMs === undefined || nowMs < heartbeat.askedMs + ANSWER_MS;
   }
 
-  /** Whether a device with the first version is there. It forgets what it does not hear again and again. */
+  /** Whether a device of release 8aa7245 is online. It forgets ephemeral state that is not repeated. */
   hasLegacy(nowMs: number): boolean {
     return [...this.#heartbeats].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
   }
 
-  /** The last status of somebody with these devices; `undefined` if all of them are offline. */
+  /** The latest status among a person's devices. `undefined` if all of them are offline. */
   statusOf(devices: readonly PeerId[], nowMs: number): { readonly status: unknown } | undefined {
     const heartbeats = devices
       .filter((device) => this.isOnline(device, nowMs))
@@ -178,7 +176,7 @@ export class Presence {
     return heartbeats.sort((a, b) => a.atMs - b.atMs).at(-1);
   }
 
-  /** How long we may be silent, in ms. */
+  /** The longest heartbeat interval that the online devices allow, in ms. */
   #intervalMs(nowMs: number): number {
     if (this.hasLegacy(nowMs)) return HEARTBEAT_MS;
     const online = [...this.#heartbeats.keys()].filter((device) => this.isOnline(device, nowMs));
@@ -192,7 +190,7 @@ export class Presence {
     }
   }
 
-  /** Devices that should have given a sign, and were not asked yet. */
+  /** The devices whose heartbeat is overdue, and that no member has probed yet. */
   #late(nowMs: number): readonly PeerId[] {
     return [...this.#heartbeats].flatMap(([device, { nextMs, lateMs, askedMs }]) =>
       nextMs !== undefined && askedMs === undefined && nowMs >= lateMs ? [device] : [],
@@ -204,7 +202,7 @@ export class Presence {
     const backMs = this.#nowMs - nowMs;
     this.#nowMs = nowMs;
     if (backMs <= 0) return;
-    // Nobody knows how much time has passed, so a sign is due, and it asks for all.
+    // After a jump the elapsed time is unknown, so a heartbeat is due at once, and all devices count as late.
     const isJump = backMs > JITTER_MS;
     this.#sentMs = isJump || this.#sentMs === undefined ? undefined : this.#sentMs - backMs;
     for (const heartbeat of this.#heartbeats.values()) {
@@ -215,12 +213,12 @@ export class Presence {
   }
 }
 
-/** What a sign of life says. A member may have said anything. */
+/** The fields of a heartbeat's data. They come from a member, and are not validated. */
 export function fieldsOf(data: unknown): Readonly<Record<string, unknown>> {
   return (data ?? {}) as Readonly<Record<string, unknown>>;
 }
 
-/** Whether a sign of life is the first one after a time alone. */
+/** Whether a heartbeat is its device's first after a time without neighbours. */
 export function isArrival(data: unknown): boolean {
   return typeof data === 'object' && data !== null && 'teller' in data;
 }

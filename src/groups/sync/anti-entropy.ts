@@ -1,13 +1,13 @@
 /**
- * Brings the members of a group up to date, by differences. Pure.
+ * Anti-entropy: pairwise, pull-based reconciliation of a group's replicas by summaries and deltas.
+ * docs/protocol/anti-entropy.md specifies it. Sans-I/O.
  *
- *   - Neighbours say `hello` with a hash of what they have. If it differs from ours, one of those with the same hash
- *     says what they `have`, in short.
- *   - A member that lacks something says what it `want`s, to one neighbour at a time. So whatever it missed comes once,
- *     not once from each.
- *   - That neighbour `give`s the difference, in parts.
+ *   - Neighbours send `hello` with a hash of their summaries. If it differs from this device's, one neighbour with that
+ *     hash sends its summaries in a `have`.
+ *   - A member that lacks something sends a `want` to one neighbour at a time, so the missing data arrive only once.
+ *   - That neighbour sends the delta in `give` parts.
  *
- * The members and their secrets come first, since they decide what else may be had.
+ * The membership log and the secrets come first, since they decide which other data count.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -24,50 +24,52 @@ import {
   UNKNOWN,
 } from './summaries.ts';
 
-/** The version that we speak in groups. Members of the first one say none, and read less. */
+/** The version of the sync messages, not of the group protocol. Release 8aa7245 speaks version 1, and names none. */
 export const SYNC_VERSION = 2;
 
 /** Data that every member should end up with. Four functions connect any CRDT. */
 export interface Replica {
   /**
-   * Describes what we have, in a few bytes: plain data. Of an object, members only get the fields that changed since
-   * the last time.
+   * Describes this replica's content in a few bytes of plain data, such as a version vector. Of an object, members get
+   * only the fields that changed since the last summary.
    */
   summary(): unknown;
-  /** Whether a member with this summary has anything that we lack. */
+  /** Whether a member with this summary has anything that this replica lacks. */
   lacks(theirs: unknown): boolean;
   /**
-   * The difference that a member with this summary needs; `undefined` if it has everything. The rest may follow when it
-   * asks again.
+   * The delta that a member with this summary needs, or `undefined` if it has everything. If the delta would exceed
+   * `maxBytes`, the rest may follow when the member asks again.
    */
   missing(theirs: unknown, maxBytes: number): Uint8Array | undefined;
-  /** Applies a difference. Throw on garbage. @returns whether anything changed */
+  /** Applies a delta. Throw if it is malformed. @returns whether anything changed */
   merge(bytes: Uint8Array): boolean;
 }
 
 /**
- * A set of things, with a list of their names as its summary. Later members only get the names that are new, as the
- * fields of a record. They ask for those that they lack in the same way, unless the list of what they have is shorter.
+ * A set, whose summary is the list of its ids. From sync version 2 on, a `have` names only the new ids, as the fields
+ * of a record. A `want` names the missing ids in the same way, unless the list of those present is shorter.
  */
 export interface SetReplica extends Replica {
   readonly isSet: true;
 }
 
-/** Has data that the first version cannot read. */
+/** A replica with data that release 8aa7245 cannot read. */
 export interface VersionedReplica extends Replica {
-  /** The same without them. `undefined` if there are none now. */
+  /** A view without the data that release 8aa7245 cannot read. `undefined` if there are none now. */
   forLegacy(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
-/** A replica whose differences and summaries may be partial. */
+/** A replica whose deltas and summaries may be partial. */
 export interface PartialReplica extends Replica {
-  /** @returns the summary of a member who has merged that difference. `undefined` if nothing was left out */
+  /** The summary of a member that has merged `missing(theirs, maxBytes)`. `undefined` if that delta is complete. */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;
-  /** Whether a member with this summary has, or had before it pruned, anything that we lack. */
+  /** Whether a member with this summary has, or had before it pruned, anything that this replica lacks. */
   everLacks(theirs: unknown): boolean;
 }
 
-/** Has no summary. A member asks for it with a wish of its own, after {@link AntiEntropy.missed}. */
+/**
+ * A replica without a summary. After {@link AntiEntropy.missed}, its `request` takes the summary's place in a `want`.
+ */
 export interface AskedReplica extends Replica {
   request(): unknown;
 }
@@ -75,16 +77,16 @@ export interface AskedReplica extends Replica {
 type AnyReplica = Replica | SetReplica | VersionedReplica | AskedReplica;
 
 export type SyncMessage =
-  /** To a new neighbour: the hash of all summaries, what our user shows now, and tips of its log (`forks.ts`). */
+  /** To a new neighbour: the hash of all summaries, the user's status, and tips of the neighbour's log (`forks.ts`). */
   | { readonly type: 'hello'; readonly hash: string; readonly status: unknown; readonly tips?: unknown }
   /**
-   * By the name of each replica: its summary, or a part of it. Fields that did not change are left out. If all are
-   * `null`, this member does not have them open.
+   * Summaries, or parts of them, by replica name. Unchanged fields are omitted. If all summaries are `null`, the sender
+   * does not have those replicas open.
    */
   | { readonly type: 'have'; readonly summaries: Readonly<Record<string, unknown>> }
-  /** Without a name: all summaries, for a neighbour with the `version` that `summary` names. */
+  /** Asks for the delta to `summary`. With an empty name it asks for all summaries, and `summary` has the `version`. */
   | { readonly type: 'want'; readonly name: string; readonly summary: unknown }
-  /** Part 0, 1, 2 … of `of`. Without parts: there is nothing to give. */
+  /** Part 0, 1, 2 … of the `of` parts of a delta. With `of: 0`, there is nothing to give. */
   | {
       readonly type: 'give';
       readonly name: string;
@@ -96,56 +98,56 @@ export type SyncMessage =
 type MessageOf<Type extends SyncMessage['type']> = Extract<SyncMessage, { readonly type: Type }>;
 
 export interface AntiEntropyPort {
-  /** Call {@link AntiEntropy.delivered} once the neighbour has a `give`. */
+  /** Sends to a neighbour. Call {@link AntiEntropy.delivered} once a `give` has arrived. */
   send(to: PeerId, message: SyncMessage): void;
   hashOf(summaries: Readonly<Record<string, unknown>>): string;
-  /** Our user's status, for members. `null` for everybody else. */
+  /** The user's status if the peer is a member, and otherwise `null`. */
   statusFor(peer: PeerId): unknown;
   tipsFor?(peer: PeerId): readonly unknown[];
-  /** Whether that peer may have this replica. */
+  /** Whether the peer may get deltas of this replica. */
   mayHave(peer: PeerId, name: string): boolean;
-  /** A neighbour has said what it has, or a hash that stands for these summaries. */
+  /** Called when a neighbour has sent these summaries, or a hash that stands for them. */
   learned?(peer: PeerId, summaries: Readonly<Record<string, unknown>>): void;
-  /** A neighbour has other replicas than before, or there are other neighbours. */
+  /** Called when the set of neighbours, or the set of a neighbour's open replicas, has changed. */
   reviewed(): void;
-  /** A difference is larger than members take. */
+  /** Called when a delta of this replica exceeds the 4 MiB that members accept. */
   tooLarge(name: string): void;
 }
 
-/** One difference, if it can be divided (our choice: a few hundredths of a second to apply). */
+/** The target size of a delta that can be divided (our choice: a few hundredths of a second to apply). */
 const DELTA_BYTES: number = 256 * 1024;
-/** The largest difference: 4 MiB, as much as may wait on a link. */
+/** The parts of the largest delta: 4 MiB, as much as may be queued on a link. */
 const MAX_PARTS: number = (4 * 1024 * 1024) / PART_BYTES;
-/** Parts on their way to one neighbour. */
+/** The flow-control window: the most unacknowledged parts for one neighbour. */
 const WINDOW = 8;
-/** A neighbour that gives nothing for so long loses its turn, in ms. */
+/** After this long without a part, a `want` goes to the next neighbour, in ms. */
 export const TIMEOUT_MS = 5_000;
 
 interface Known {
   readonly summary: unknown;
-  /** The part of it that we may lack; `undefined` if we have it all. */
+  /** The part of the summary that this device may lack. `undefined` if it has all of it. */
   readonly unmerged: unknown;
 }
 
 interface Neighbour {
   readonly peer: PeerId;
   isMet: boolean;
-  /** 1 while our last `hello` awaits the neighbour's, and -1 while the neighbour's awaits ours. */
+  /** 1 while this device's last `hello` awaits the neighbour's, and -1 while the neighbour's awaits this device's. */
   hellos: number;
-  /** 1 until it says another one. */
+  /** The neighbour's sync version. It is 1 until the neighbour names another. */
   version: number;
-  /** From its hello, until we know what it has. */
+  /** The hash in the neighbour's `hello`, until the summaries behind it are known. */
   hash: string | undefined;
-  /** What it has, by replica. */
+  /** The neighbour's summaries, by replica name. */
   readonly has: Map<string, Known>;
-  /** It has told us what it has. */
+  /** True once the neighbour's summaries are known. */
   isKnown: boolean;
-  /** It has asked for all our summaries. They are long, so it gets them once. */
+  /** True once the neighbour has asked for all summaries. They are long, so it gets them once for each `hello`. */
   isServed: boolean;
-  /** Parts that wait for room, and how many are on their way. */
+  /** Parts that wait for room in the window, and the number of unacknowledged ones. */
   queue: SyncMessage[];
   sent: number;
-  /** Its last wish for each replica. It waits until the line is empty. */
+  /** The neighbour's last `want` for each replica. It is served once the queue is empty. */
   readonly wants: Map<string, unknown>;
 }
 
@@ -153,11 +155,11 @@ interface Asked {
   readonly peer: PeerId;
   parts: Uint8Array[];
   untilMs: number;
-  /** The neighbour has announced more since we asked, which its answer cannot hold. */
+  /** The neighbour has announced more since the `want`, which its answer cannot contain. */
   isOutdated?: boolean;
 }
 
-/** Peers that have told us what they have, and are not yet neighbours (our choice: more than come at one moment). */
+/** The most peers whose messages arrived before they became neighbours (our choice: more than connect at once). */
 const MAX_EARLY = 16;
 const ASK_FOR_ALL: SyncMessage = { type: 'want', name: '', summary: { version: SYNC_VERSION } };
 
@@ -170,19 +172,18 @@ export class AntiEntropy {
   readonly #open = new Set<string>();
   /** Neighbours that get another `hello` at the next tick. */
   readonly #toGreet = new Set<PeerId>();
-  /** By replica. */
+  /** The outstanding `want` for each replica. */
   readonly #asked = new Map<string, Asked>();
-  /** The summaries that all neighbours know, or newer ones. */
+  /** The last summary of each replica that was announced. All neighbours know it, or a newer one. */
   readonly #announced = new Map<string, unknown>();
-  /** Replicas that changed, and the neighbours do not know. */
+  /** Replicas with changes that have yet to be announced. */
   readonly #changed = new Set<string>();
   /**
-   * The last neighbour that we asked for one of the first replicas gave nothing. Until one does, the others do not
-   * wait.
+   * True if the last `want` for a priority replica brought nothing. Until one succeeds, the other replicas do not wait.
    */
   #isHeldUp = false;
 
-  /** @param first replicas that all others wait for */
+  /** @param first the priority replicas, for which all others wait */
   constructor(port: AntiEntropyPort, first: readonly string[]) {
     this.#port = port;
     this.#first = first;
@@ -202,7 +203,7 @@ export class AntiEntropy {
     for (const peer of this.#neighbours.keys()) this.#sendGone(peer, name);
   }
 
-  /** Whether a neighbour has told us what it has, and that replica is not there. The first version does not say. */
+  /** Whether a neighbour is known not to have this replica open. Sync version 1 does not reveal that. */
   lacks(peer: PeerId, name: string): boolean {
     const neighbour = this.#neighbours.get(peer);
     return neighbour?.isKnown === true && neighbour.version > 1 && !neighbour.has.has(name);
@@ -212,27 +213,27 @@ export class AntiEntropy {
     return [...this.#neighbours.keys()];
   }
 
-  /** Whether we have everything that the neighbours have told us of. */
+  /** Whether some neighbour's summaries are known, and no `want` is outstanding. */
   get isCaughtUp(): boolean {
     return this.#asked.size === 0 && [...this.#neighbours.values()].some(({ isKnown }) => isKnown);
   }
 
-  /** Whether a neighbour has summarised that replica. One that does not take us for a member yet has not. */
+  /** Whether a neighbour has summarised the replica. One that does not take this device for a member yet has not. */
   hasSummary(name: string): boolean {
     return [...this.#neighbours.values()].some(({ has }) => has.get(name)?.summary !== undefined);
   }
 
-  /** Whether everything that we gave has arrived. */
+  /** Whether all parts that this device has sent or queued have arrived. */
   get isDelivered(): boolean {
     return [...this.#neighbours.values()].every(({ queue: line, sent }) => line.length + sent === 0);
   }
 
-  /** Whether nothing is on its way, in either direction. */
+  /** Whether no delta is in flight, in either direction. */
   get isSettled(): boolean {
     return this.#asked.size === 0 && this.isDelivered;
   }
 
-  /** There is a new neighbour. It may have told us already what it has. */
+  /** Greets a new neighbour, whose own `hello` may have arrived already. */
   met(peer: PeerId): void {
     const neighbour = this.#neighbour(peer);
     neighbour.isMet = true;
@@ -251,17 +252,17 @@ export class AntiEntropy {
     return Object.fromEntries(all.filter(([, summary]) => summary !== undefined));
   }
 
-  /** 1 until it says another one. */
+  /** A neighbour's sync version. It is 1 until the neighbour names another. */
   versionOf(peer: PeerId): number {
     return this.#neighbours.get(peer)?.version ?? 1;
   }
 
-  /** A neighbour said which version it has. */
+  /** Notes the sync version that a neighbour has named in a heartbeat. */
   speaks(peer: PeerId, version: number): void {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined || neighbour.version === version) return;
     neighbour.version = version;
-    // Until now it only heard of what the first version reads.
+    // Until now the neighbour has had only the summaries for sync version 1, which omit some data.
     const hidden = [...this.#replicas].filter(([, replica]) => forLegacy(replica) !== undefined);
     if (hidden.length > 0)
       this.#sendHave(peer, Object.fromEntries(hidden.map(([name, { summary }]) => [name, summary()])));
@@ -277,8 +278,8 @@ export class AntiEntropy {
   }
 
   /**
-   * We changed something. The neighbours learn of it at once.
-   * @param only the names of the replicas that changed. By default, we look at all of them.
+   * Announces local changes to all neighbours at once.
+   * @param only the names of the replicas that changed. By default, all are compared with their last summaries
    */
   changed(only: Iterable<string> = this.#replicas.keys()): void {
     const summaries: Record<string, unknown> = {};
@@ -297,7 +298,10 @@ export class AntiEntropy {
     if (Object.keys(summaries).length > 0) for (const peer of this.#neighbours.keys()) this.#sendHave(peer, summaries);
   }
 
-  /** Some message did not reach us. Any neighbour may have it. @param only the neighbours to ask */
+  /**
+   * Requests these replicas after a sign of a loss, whatever the neighbours' summaries say.
+   * @param only the neighbours to ask. By default, all
+   */
   missed(names: readonly string[], nowMs: number, only?: readonly PeerId[]): void {
     for (const name of names) {
       for (const [peer, { has }] of this.#neighbours)
@@ -307,7 +311,7 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /** Call it every few seconds. */
+  /** Repeats greetings, times out requests and announces changes. Call it every few seconds. */
   tick(nowMs: number): void {
     for (const peer of this.#toGreet) {
       this.#neighbour(peer).isServed = false;
@@ -315,7 +319,7 @@ export class AntiEntropy {
     }
     this.#toGreet.clear();
     for (const [name, { peer, untilMs }] of this.#asked) {
-      // If our clock was set back, the time is far away.
+      // A deadline that is too far ahead means that the clock was set back, and counts as expired.
       if (nowMs < untilMs && nowMs >= untilMs - TIMEOUT_MS) continue;
       this.#release(name);
       this.#isHeldUp ||= this.#first.includes(name);
@@ -340,12 +344,12 @@ export class AntiEntropy {
     }
   }
 
-  /** A neighbour did not take a message, as while its disk is full. It gets a new `hello` at the next tick. */
+  /** Notes that a neighbour refused a message, as while its disk is full. It gets a new `hello` at the next tick. */
   refused(peer: PeerId): void {
     if (this.#neighbours.has(peer)) this.#toGreet.add(peer);
   }
 
-  /** A message to that neighbour has arrived. */
+  /** Notes that one part has arrived at the neighbour, which frees a slot of the window. */
   delivered(to: PeerId): void {
     const neighbour = this.#neighbours.get(to);
     if (neighbour === undefined || neighbour.sent === 0) return;
@@ -375,10 +379,10 @@ export class AntiEntropy {
     return neighbour;
   }
 
-  /** Neighbours with the same hash have the same. So only the first one is asked what that is. */
+  /** Neighbours with equal hashes have equal summaries, so only the first of them is asked for its summaries. */
   #onHello(from: PeerId, neighbour: Neighbour, { hash }: MessageOf<'hello'>, nowMs: number): void {
     neighbour.hellos = Math.max(-1, neighbour.hellos - 1);
-    // It has reloaded its state, as after a failed write, and no longer knows what we have.
+    // The neighbour has reloaded its state, as after a failed write, and no longer knows this device's summaries.
     if (neighbour.isMet && neighbour.hellos < 0) this.#toGreet.add(from);
     const ours = this.#summaries;
     if (hash === this.#port.hashOf(ours)) return this.#learn([neighbour], ours, nowMs);
@@ -396,7 +400,7 @@ export class AntiEntropy {
     if (hash !== undefined && hash === this.#port.hashOf(summaries))
       return this.#learn(this.#waitingFor(hash), summaries, nowMs);
     this.#learn([neighbour], summaries, nowMs);
-    // It has something else by now.
+    // The neighbour has changed since its `hello`, so it cannot answer for others with that hash.
     if (hash !== undefined) this.#askEachForAll();
   }
 
@@ -407,7 +411,7 @@ export class AntiEntropy {
       neighbour.isServed = true;
       return;
     }
-    // Without an answer, it would wait for us.
+    // Without an answer, the neighbour would wait for its timeout.
     if (!this.#replicas.has(name)) {
       this.#sendGone(from, name);
       return this.#port.send(from, nothingOf(name));
@@ -436,12 +440,12 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /** Neighbours that said this hash, and we do not know what it stands for. */
+  /** The neighbours whose `hello` had this hash, and whose summaries are still unknown. */
   #waitingFor(hash: string): readonly Neighbour[] {
     return [...this.#neighbours.values()].filter((neighbour) => neighbour.hash === hash);
   }
 
-  /** Waits no longer for one neighbour to speak for others. */
+  /** Asks each neighbour with an unresolved hash for its summaries, instead of waiting for one to answer for all. */
   #askEachForAll(): void {
     for (const [peer, neighbour] of this.#neighbours) {
       if (neighbour.hash !== undefined) this.#port.send(peer, ASK_FOR_ALL);
@@ -449,7 +453,7 @@ export class AntiEntropy {
     }
   }
 
-  /** These neighbours have this. */
+  /** Records the summaries for these neighbours, and requests the data that this device lacks. */
   #learn(neighbours: readonly Neighbour[], summaries: Readonly<Record<string, unknown>>, nowMs: number): void {
     const known = Object.entries(summaries).filter(([name]) => this.#replicas.has(name));
     if (neighbours.some(({ isKnown, has }) => !isKnown || known.some(([name]) => !has.has(name))))
@@ -468,12 +472,12 @@ export class AntiEntropy {
       this.#port.learned?.(neighbour.peer, summaries);
     }
     for (const [name] of known) this.#open.add(name);
-    // They know other members than before. Perhaps we are one, and get now what they did not give us.
+    // Their membership has changed. They may now count this device as a member, and give data that they withheld.
     if (known.some(([name]) => this.#first.includes(name))) this.#recheck(neighbours);
     this.#ask(nowMs);
   }
 
-  /** The members or their secrets changed. So other messages may count now. */
+  /** Compares the full summaries again: after a change of the members or the secrets, other messages may count. */
   #recheck(neighbours: Iterable<Neighbour> = this.#neighbours.values()): void {
     for (const { has } of neighbours)
       for (const [name, { summary, unmerged }] of has) {
@@ -482,13 +486,13 @@ export class AntiEntropy {
       }
   }
 
-  /** Nobody is asked for it now. */
+  /** Ends the outstanding `want` for a replica, so that a neighbour can be asked again. */
   #release(name: string): void {
     this.#asked.delete(name);
     this.#open.add(name);
   }
 
-  /** A neighbour that gave nothing new is asked after all others. @param empty it has nothing of this replica */
+  /** Moves a neighbour that gave nothing new to the end of the order. @param empty a replica of which it has no more */
   #comesLast(peer: PeerId, empty?: string): void {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined) return;
@@ -499,8 +503,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Asks for everything that we lack, each from one neighbour. Once there is nothing left to ask for, the neighbours
-   * learn what we have now.
+   * Sends a `want` for each replica that is behind, each to one neighbour. Once none is outstanding, it announces the
+   * changes.
    */
   #ask(nowMs: number): void {
     for (const name of [...this.#first, ...this.#open]) {
@@ -529,12 +533,12 @@ export class AntiEntropy {
     }
   }
 
-  /** This device does not have that replica open. The first version takes any summary for one of the replica. */
+  /** Reports that a replica is not open here. Sync version 1 is not told, since it would take `null` for a summary. */
   #sendGone(to: PeerId, name: string): void {
     if (this.versionOf(to) > 1) this.#port.send(to, { type: 'have', summaries: { [name]: null } });
   }
 
-  /** In parts, since a thousand documents do not fit one message. */
+  /** Sends summaries in several messages if needed, since those of a thousand documents do not fit one. */
   #sendHave(to: PeerId, summaries: Readonly<Record<string, unknown>>): void {
     const isLegacy = this.#neighbours.get(to)?.version === 1;
     for (const part of inParts(isLegacy ? this.#forLegacy(summaries) : summaries))
@@ -551,7 +555,7 @@ export class AntiEntropy {
     );
   }
 
-  /** Sends as many parts as there is room for. */
+  /** Sends as many parts as the window allows. */
   #sendParts(to: PeerId, neighbour: Neighbour): void {
     while (neighbour.sent < WINDOW) {
       const [request] = neighbour.queue.length === 0 ? neighbour.wants : [];
@@ -576,7 +580,7 @@ export class AntiEntropy {
   }
 }
 
-/** A difference in messages. If it is empty, there is nothing to give. */
+/** Splits a delta into `give` messages. An empty delta yields one message with `of: 0`. */
 export function partsOf(name: string, bytes: Uint8Array): SyncMessage[] {
   const of = Math.ceil(bytes.length / PART_BYTES);
   if (of === 0) return [nothingOf(name)];
@@ -593,7 +597,7 @@ function nothingOf(name: string): SyncMessage {
   return { type: 'give', name, part: 0, of: 0, bytes: new Uint8Array(0) };
 }
 
-/** @returns whether it changed anything. Garbage does not */
+/** Merges a delta. @returns whether it changed anything. A malformed one does not */
 function applies(replica: Replica, parts: readonly Uint8Array[]): boolean {
   try {
     return replica.merge(parts.length === 1 ? parts[0]! : concat(parts));
@@ -602,7 +606,7 @@ function applies(replica: Replica, parts: readonly Uint8Array[]): boolean {
   }
 }
 
-/** Says what we lack: by what we have, or by the names of those that we want, whichever is shorter. */
+/** The summary for a `want`: this device's own, or for a set the missing ids, whichever is shorter. */
 function requestFor(replica: AnyReplica, theirs: unknown): unknown {
   if ('request' in replica) return replica.request();
   const ours = replica.summary();
@@ -619,7 +623,7 @@ function forLegacy(replica: AnyReplica | undefined): Pick<Replica, 'summary' | '
   return replica !== undefined && 'forLegacy' in replica ? replica.forLegacy() : undefined;
 }
 
-/** Members of the first version ask with `null`. */
+/** The sync version in a request for all summaries. Version 1 sends `null`. */
 function versionIn(summary: unknown): number {
   const version = isRecord(summary) ? summary['version'] : undefined;
   return typeof version === 'number' ? version : 1;

@@ -1,4 +1,4 @@
-/** The map of a group, as its core uses it: what it saves, tells the app and passes on. */
+/** Connects a group's shared map (`shared-map.ts`) to its core: access control, saving, and updates for the handle. */
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -11,23 +11,23 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
   readonly credentials: GroupCredentials;
   readonly protocol: GroupProtocol;
   readonly members: MembershipLog;
-  /** When this device was restored from a backup, if ever. */
+  /** When this device was last restored from a backup, if ever. */
   restored(): number | undefined;
-  /** What follows from the current event. */
+  /** The effects of the current event. */
   outcome(): EventOutcome;
-  /** We wrote something, and the others should get it. */
+  /** Called after a local write, which neighbours and keepers should get. */
   wrote(): void;
-  /** These keys may have other values now. */
+  /** Called with the keys whose values may have changed. */
   changed(keys: readonly string[]): void;
 }
 
-/** Where its entries are on disk. */
+/** The name of the map's replica, and the key prefix of its saved entries. */
 export const MAP = 'map';
-/** The key that says that a link to the group was made. Such a group is not private any more. */
+/** The key that records that an invite link was made. Such a group no longer counts as private. */
 export const INVITED = 'invited';
-/** What one device may write, in bytes (our choice: with 256 devices 16 MiB). */
+/** The bytes that one device may write (our choice: 16 MiB with 256 devices). */
 const MAX_BYTES: number = 64 * 1_024;
-/** The same among devices of one person, who has thousands of friends. */
+/** The bytes that one device may write in the group of a person's devices, which may list thousands of friends. */
 const MAX_OWN_BYTES: number = 2 * 2 ** 20;
 
 export class GroupMap {
@@ -50,7 +50,7 @@ export class GroupMap {
     this.replica = new SharedMap({ our, sign, isGenuine, mayWrite, changed }, maxBytes, saved);
   }
 
-  /** By key. The same object until something changes. */
+  /** The map's values, by key. It is the same object until something changes. */
   get values(): ReadonlyMap<string, unknown> {
     return this.replica.values;
   }
@@ -66,12 +66,12 @@ export class GroupMap {
     return outcome.refused === undefined;
   }
 
-  /** The same for a value that nobody waits for: if there is no room, it is left out. */
+  /** Writes a value on a best-effort basis: if there is no room, it is dropped, and the event is not refused. */
   note(key: string, value: unknown): void {
     if (JSON.stringify(this.values.get(key)) !== JSON.stringify(value)) this.noteAll({ [key]: value });
   }
 
-  /** The same for several values: all of them, or none. */
+  /** Like {@link note}, for several values: it writes all of them, or none. */
   noteAll(values: Readonly<Record<string, unknown>>): void {
     const { our, members, restored, wrote } = this.#port;
     if (members.isIn(our) && this.replica.put(values, restored())) wrote();

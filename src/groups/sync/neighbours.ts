@@ -1,6 +1,6 @@
 /**
- * The part of a group's core that runs anti-entropy with its neighbours: it decrypts their packets, decides who may get
- * which replica, and reports how far the exchange is. `sync.ts` has the algorithm.
+ * The part of a group's core that runs anti-entropy with its neighbours: it decrypts their packets, decides which peer
+ * may get which replica, and reports the progress. `anti-entropy.ts` has the algorithm.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
@@ -49,7 +49,7 @@ export class Neighbours {
   readonly sync: AntiEntropy;
   /** Collects the messages for each neighbour until the event ends. */
   readonly packets: Packets;
-  /** The state that the app was last told. */
+  /** The state that was last reported to the handle. */
   state: SyncState = { hasNeighbours: false, isCaughtUp: false, isDelivered: true };
   readonly #port: NeighboursPort;
   readonly #outsiders: NonMembers;
@@ -76,7 +76,10 @@ export class Neighbours {
     this.sync = new AntiEntropy(this.#syncPort(), protocol.firstReplicas);
   }
 
-  /** For a device that is out: who has all that it sent. A member may also have shown that no grant waits. */
+  /**
+   * For a device that is out: whether a member or a keeper has all that it sent. A member may also have shown that no
+   * grant waits for it.
+   */
   get goodbye(): 'member' | 'keeper' | undefined {
     const { members, membership } = this.#port;
     if (membership.isIn) return undefined;
@@ -106,24 +109,26 @@ export class Neighbours {
   received(from: PeerId, sealed: Uint8Array): void {
     const bytes = this.#port.ring.open('sync', sealed);
     if (bytes === undefined) return this.#port.event.refuse('forbidden');
-    // Of a later version, there may be none. Members do not break a rule with it.
+    // A packet of a future release may have no message that this one knows. That is no protocol violation.
     for (const message of syncMessagesOf(bytes)) this.#onMessage(from, message);
   }
 
-  /** Reads a Receipt record: our line of a neighbour's version vector. It is not encrypted, so only members count. */
+  /**
+   * Reads a Receipt record: this device's line of a neighbour's version vector. It is not under the group key, so only
+   * members count.
+   */
   receiveReceipt(from: PeerId, line: unknown): void {
     const { our, members } = this.#port;
     if (members.isIn(from)) this.#onMessage(from, { type: 'have', summaries: { log: { [our]: line } } });
   }
 
-  /** Asks for messages that came before we could read them. @param isMissing true if a heartbeat showed a loss */
+  /** Requests messages that arrived before they could be read. @param isMissing true if a heartbeat showed a loss */
   catchUp(isMissing: boolean = false): void {
     const { event, broadcasts } = this.#port;
     if (isMissing || broadcasts.isBehind) this.sync.missed(['log'], event.nowMs);
     broadcasts.isBehind = false;
   }
 
-  /** Call it every few seconds. */
   tick(): void {
     this.#outsiders.tick();
     this.sync.tick(this.#port.event.nowMs);
@@ -134,7 +139,7 @@ export class Neighbours {
     this.#wereIn ??= inside;
   }
 
-  /** Call it after each event. If the members changed, it turns away neighbours who are out, and hears new ones. */
+  /** Call it after each event. If the members changed, it turns away neighbours who are out, and admits new ones. */
   admit(): void {
     if (this.#wereIn === undefined) return;
     this.#outsiders.membersChanged(this.#wereIn);
@@ -142,7 +147,7 @@ export class Neighbours {
     this.#wereIn = undefined;
   }
 
-  /** Tells the app if the {@link state} has changed. */
+  /** Notifies the handle if the {@link state} has changed. */
   report(): void {
     const { event, keepers } = this.#port;
     keepers.reviewIfDue();
@@ -166,8 +171,8 @@ export class Neighbours {
 
   #onMessage(from: PeerId, message: SyncMessage): void {
     const { event, members, membership, forks, ephemeral, author } = this.#port;
-    // Others saw no status of ours. They get it as the answer to their first `here`. A newcomer does not know the
-    // members yet.
+    // A `hello` has a status only for members. A newcomer does not know the members yet, so it accepts any. Others get
+    // this device's status in answer to their first heartbeat.
     if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
       this.#notify(from, 'hello', { status: message.status });
     if (message.type === 'give' && message.name === HEARTBEATS)
@@ -180,7 +185,7 @@ export class Neighbours {
     if (message.type === 'hello') forks.compare(message.tips);
   }
 
-  /** A neighbour's version vector is a receipt for the messages of all devices of our user. */
+  /** A neighbour's version vector is a receipt for the messages of all devices of this user. */
   #learned(from: PeerId, { [MEMBERSHIP_REPLICA]: roll, log: vector }: Readonly<Record<string, unknown>>): void {
     const { our, event, members, log } = this.#port;
     const wasPending = this.#goodbye.isPending;
@@ -190,7 +195,7 @@ export class Neighbours {
     if (data !== undefined) this.#notify(from, 'got', data);
   }
 
-  /** Hands the app a neighbour's unsigned word in the shape of an ephemeral message. */
+  /** Passes a neighbour's unsigned claim to the handle, in the shape of an ephemeral message. */
   #notify(author: PeerId, kind: string, data: unknown): void {
     this.#port.event.notify({ type: 'now', message: { author, kind, number: 0, data } });
   }

@@ -1,4 +1,7 @@
-/** Puts together what each neighbour gets after one event: whoever opens a thousand documents asks for all at once. */
+/**
+ * Batches the sync messages of one event into packets, for each neighbour: an app that opens a thousand documents
+ * requests them all at once.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PART_BYTES } from './summaries.ts';
@@ -6,9 +9,9 @@ import type { SyncMessage } from './anti-entropy.ts';
 import { packetOf } from '../messages/wire.ts';
 
 export interface PacketsPort {
-  /** A neighbour with the first version reads one message at a time. */
+  /** Whether the neighbour speaks sync version 1, which reads one message at a time. */
   isLegacy(peer: PeerId): boolean;
-  /** @param isGift call {@link Packets.delivered} once it is there */
+  /** Encrypts and sends a packet. @param hasDelta if true, call {@link Packets.delivered} once it has arrived */
   send(to: PeerId, content: Uint8Array, hasDelta: boolean): boolean;
 }
 
@@ -18,14 +21,14 @@ interface Packet {
   parts: number;
 }
 
-/** Room for everything around a message. */
+/** Bytes reserved for the framing of each message in a packet. */
 const OVERHEAD_BYTES = 64;
 
 export class Packets {
   readonly #port: PacketsPort;
-  /** Call {@link send} for each at the end of an event. */
+  /** The unsent packet of each neighbour. Call {@link send} for each at the end of an event. */
   readonly waiting: Map<PeerId, Packet> = new Map<PeerId, Packet>();
-  /** How many differences are in each packet that is on its way. */
+  /** For each neighbour, the number of delta parts in each unacknowledged packet, oldest first. */
   readonly #partsInFlight = new Map<PeerId, number[]>();
 
   constructor(port: PacketsPort) {
@@ -44,7 +47,7 @@ export class Packets {
     if (this.#port.isLegacy(to)) this.send(to);
   }
 
-  /** @returns how many differences have arrived */
+  /** Notes that the oldest packet with delta parts has arrived. @returns the number of its parts */
   delivered(to: PeerId): number {
     return this.#partsInFlight.get(to)?.shift() ?? 1;
   }

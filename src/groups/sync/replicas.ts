@@ -1,6 +1,6 @@
 /**
- * What all members of a group have: who they are, the secrets of removals, and the messages. Each can be brought up to
- * date by differences.
+ * Presents a group's membership log, key secrets and message log as replicas for anti-entropy and keepers.
+ * docs/protocol/anti-entropy.md has their summaries and deltas.
  */
 import { concat } from '../../base/util/concat.ts';
 import { encodePayload } from '../../marks/payload.ts';
@@ -12,15 +12,15 @@ import { isRecord } from './summaries.ts';
 import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './anti-entropy.ts';
 import { listOf } from '../messages/wire.ts';
 
-/** Statements in one difference: more than 256 devices need. Each costs a signature check. */
+/** The most statements merged from one delta: more than 256 devices need. Each costs a signature check. */
 const MAX_STATEMENTS = 2_048;
-/** A difference can be as large as one message of 1 MiB, or all members. */
+/** The largest delta. It has to hold a message of 1 MiB, or the statements of all members. */
 const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
 
 /**
- * The statements about members. Those that the first version cannot read are a replica of their own, which it does not
- * know. So it never asks for them.
- * @param merge adds statements, and says whether anything changed
+ * The membership statements, as two replicas. `more` has those that release 8aa7245 cannot read. That release does not
+ * know this replica, and so never asks for it.
+ * @param merge adds statements, and returns whether anything changed
  */
 export function membershipReplicas(
   members: MembershipLog,
@@ -30,7 +30,7 @@ export function membershipReplicas(
   const replica = (isExtended: boolean): SetReplica => {
     return {
       isSet: true,
-      // If there are none, the first version and we can have the same summaries.
+      // An empty `more` has no summary, so that the hash of all summaries can equal that of release 8aa7245.
       summary: () => {
         const ours = members.signed(isExtended);
         return isExtended && ours.size === 0 ? undefined : [...ours.keys()];
@@ -39,7 +39,7 @@ export function membershipReplicas(
       missing: (theirs, maxBytes) => {
         const isWanted = wantedBy(theirs);
         const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
-        // Places only count together with those above them.
+        // `roll` is never cut, since a grant counts only together with the grants above it.
         return packed(isExtended ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
@@ -53,7 +53,7 @@ export function membershipReplicas(
   return { roll: replica(false), more: replica(true) };
 }
 
-/** @param changed called when there is a new secret */
+/** The secrets of key rotations that the membership log names. @param changed called when there is a new secret */
 export function secretsReplica(members: MembershipLog, ring: Keyring, changed: () => void): SetReplica {
   const missing = (): readonly string[] => members.secrets.filter((hash) => !ring.has(hash));
   return {
@@ -69,7 +69,11 @@ export function secretsReplica(members: MembershipLog, ring: Keyring, changed: (
   };
 }
 
-/** @param read verifies messages @param take adds one, and says whether it is new */
+/**
+ * The message log as a replica.
+ * @param read verifies messages
+ * @param take stores one, and returns whether it is new
+ */
 export function logReplica(
   log: MessageLog,
   read: (list: readonly Uint8Array[]) => readonly Entry[],
@@ -92,7 +96,7 @@ export function logReplica(
   };
 }
 
-/** A difference names an author once, ahead of the author's messages. */
+/** Encodes the messages of a delta, which names each author once, ahead of that author's messages. */
 function withoutAuthors(entries: readonly Entry[]): readonly Uint8Array[] {
   return entries.flatMap(({ author, signed }, i) =>
     (entries[i - 1]?.author === author ? [] : [signed.subarray(0, AUTHOR_BYTES)]).concat(signed.subarray(AUTHOR_BYTES)),
@@ -108,7 +112,10 @@ function withAuthors(list: readonly Uint8Array[]): readonly Uint8Array[] {
   });
 }
 
-/** Members say what they have in a list, or what they want in a record. */
+/**
+ * Makes a test for the ids that a member needs. Its summary is a list of those that it has, or a record of those it
+ * wants.
+ */
 export function wantedBy(theirs: unknown): (id: string) => boolean {
   if (isRecord(theirs)) return (id) => Object.hasOwn(theirs, id);
   const known = new Set(idsOf(theirs));
@@ -120,7 +127,7 @@ export function idsOf(theirs: unknown): readonly string[] {
   return Array.isArray(theirs) ? theirs.filter((id): id is string => typeof id === 'string') : [];
 }
 
-/** The first ones, as many as fit, and at least one. */
+/** The longest prefix of the list that fits, with at least one element. */
 function upTo(maxBytes: number, list: readonly Uint8Array[]): readonly Uint8Array[] {
   let bytes = 0;
   return list.filter((one, i) => {

@@ -33,7 +33,7 @@ export class SharedData {
       keepers.add(SHARED + name, replica);
     }
     sync.changed(names);
-    // The neighbours may have told us about it before we shared it.
+    // The neighbours may have announced these replicas before they were shared here.
     sync.missed(names, event.nowMs);
     keepers.run((keeperSync) => names.forEach((name) => keeperSync.hurry(event.nowMs, name)));
   }
@@ -45,7 +45,7 @@ export class SharedData {
     this.names.delete(SHARED + name);
   }
 
-  /** @param name of the replica that changed. `undefined` looks at all */
+  /** Announces a local change. @param name of the replica that changed. `undefined` checks all */
   changed(name: string | undefined): void {
     const { sync, keepers, membership } = this.#port;
     membership.rotateIfStale();

@@ -1,8 +1,10 @@
 /**
- * A small map that all members have: key → value, and the highest count wins. Pure.
+ * A small replicated map: a last-writer-wins CRDT, in which the highest count of a key wins (docs/protocol/map.md).
+ * Sans-I/O.
  *
- * Each device signs and numbers what it writes. Its last entry also names its others by a hash. So one signature proves
- * all of them, and whoever gets only some of them knows. Entries count as long as their author is in the group.
+ * Each device signs and numbers its entries, which form its row. The last entry of a row commits to the others by a
+ * hash. So one signature proves them all, and a receiver notices if some are missing. Entries count as long as their
+ * author is a member.
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -15,14 +17,17 @@ import { listOf } from '../messages/wire.ts';
 export interface MapEntry {
   readonly id: string;
   readonly by: PeerId;
-  /** The author, and when it was restored from a backup. It begins a new row then, since it may lack some entries. */
+  /**
+   * The author, and the time of its last restore from a backup. A restored device may lack entries, so it starts a new
+   * row.
+   */
   readonly row: string;
   readonly key: string;
   /** `null` in place of a value that was deleted. */
   readonly value: unknown;
-  /** One more than that of the entry which it replaces. */
+  /** The key's logical clock: one more than the count of the entry that this one replaces. */
   readonly count: number;
-  /** Rises with each entry of its row. */
+  /** The entry's sequence number in its row. */
   readonly number: number;
   /** The hash of the ids of the row's other entries. Of several that were written together, only the last has it. */
   readonly others: unknown;
@@ -33,27 +38,29 @@ export interface MapPort {
   readonly our: PeerId;
   sign(body: unknown): Uint8Array;
   isGenuine(signed: Uint8Array): boolean;
-  /** Whether that device is in the group. */
+  /** Whether the device is a member. */
   mayWrite(device: PeerId): boolean;
-  /** Some are new, each in place of the one with its row and key. Others have to go from the disk. */
+  /**
+   * Called after a change. Each added entry replaces the one with its row and key. Dropped ones must leave the disk.
+   */
   changed(added: readonly MapEntry[], dropped: readonly MapEntry[]): void;
 }
 
-/** No count is higher, so nobody can write the newest value for ever. Of equal ones, the author decides. */
+/** The cap on counts, so that no device can make its value win for ever. At equal counts, the lower author id wins. */
 const MAX_COUNT: number = 2 ** 40;
 
 export class SharedMap implements Replica {
   readonly #port: MapPort;
   readonly #maxBytes: number;
-  /** By row and key. */
+  /** All entries, by row and key. */
   readonly #written = new Map<string, ReadonlyMap<string, MapEntry>>();
-  /** The last number of each row up to which we have everything. */
+  /** The version vector: for each row, the number up to which this device has every entry. */
   readonly #known = new Map<string, number>();
   #best: ReadonlyMap<string, MapEntry> | undefined;
   #values: ReadonlyMap<string, unknown> | undefined;
 
   /**
-   * @param maxBytes that one device may write. Members have to agree about it
+   * @param maxBytes the quota of one device. All members must use the same
    * @param saved the signed entries on disk
    */
   constructor(port: MapPort, maxBytes: number, saved: readonly Uint8Array[]) {
@@ -62,14 +69,14 @@ export class SharedMap implements Replica {
     for (const [row, entries] of inRows(saved)) this.#store(row, new Map(entries.map((entry) => [entry.key, entry])));
   }
 
-  /** By key, without those that were deleted. The same object until something changes. */
+  /** The winning values by key, without deleted ones. It is the same object until something changes. */
   get values(): ReadonlyMap<string, unknown> {
     const found = (): ReadonlyMap<string, unknown> =>
       new Map([...this.#newest].flatMap(([key, { value }]) => (value === null ? [] : [[key, value]])));
     return (this.#values ??= found());
   }
 
-  /** The values that count, and that this device wrote last. They end when it is removed. */
+  /** The winning values that the given device wrote. They disappear when it is removed. */
   valuesBy(device: PeerId): Readonly<Record<string, unknown>> {
     return Object.fromEntries(
       [...this.#newest].flatMap(([key, { by, value }]) => (by === device ? [[key, value]] : [])),
@@ -79,7 +86,7 @@ export class SharedMap implements Replica {
   /**
    * Writes values. `null` deletes one.
    * @param restored when this device was restored from a backup, if ever
-   * @returns `false` if this device has no room for them
+   * @returns `false` if the values exceed this device's quota
    */
   put(values: Readonly<Record<string, unknown>>, restored?: number): boolean {
     const { our, sign } = this.#port;
@@ -105,7 +112,7 @@ export class SharedMap implements Replica {
     return true;
   }
 
-  /** The members have changed. */
+  /** Drops the rows of devices that are no longer members. Call it when the members have changed. */
   recount(): void {
     const dropped = [...this.#written].flatMap(([row, entries]) => {
       if (this.#port.mayWrite(authorIn(row))) return [];
@@ -128,7 +135,7 @@ export class SharedMap implements Replica {
     return isRecord(theirs) && Object.entries(theirs).some(isNew);
   }
 
-  /** Everything new in one row comes together, so that its last entry proves the others. */
+  /** A delta has all new entries of a row or none, so that the row's last entry proves the others. */
   missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const known = isRecord(theirs) ? theirs : {};
     const list: Uint8Array[] = [];
@@ -150,7 +157,7 @@ export class SharedMap implements Replica {
     return isChanged;
   }
 
-  /** @param given in the order of their numbers */
+  /** Verifies and merges entries of one row. @param given sorted by number */
   #learn(row: string, given: readonly MapEntry[]): boolean {
     const before = this.#written.get(row) ?? new Map<string, MapEntry>();
     const isNew = ({ key, number }: MapEntry): boolean => number > (before.get(key)?.number ?? 0);
@@ -158,7 +165,8 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    // Only the signature of the entry that names the others proves them, and two entries may claim the last number.
+    // Only the signature of the entry that commits to the others proves them, and two entries may claim the last
+    // number.
     const all = after(added);
     const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));
@@ -207,7 +215,7 @@ function authorIn(row: string): PeerId {
   return row.slice(0, 2 * ID_BYTES) as PeerId;
 }
 
-/** Whether these are all entries of their row that count, as the last one says. */
+/** Whether these are all current entries of their row, according to the hash in the last one. */
 function isWhole(entries: ReadonlyMap<string, MapEntry>): boolean {
   const last = lastOf(entries);
   return last !== undefined && last.others === hashOf([...entries.values()].filter((entry) => entry !== last));
@@ -219,7 +227,7 @@ function lastOf(entries: ReadonlyMap<string, MapEntry>): MapEntry | undefined {
   return last;
 }
 
-/** The same for equal values, also if their fields are in another order. */
+/** A hash of a value's canonical encoding, which does not depend on the order of its fields. */
 function textOf(value: unknown): string {
   return shortHash(encodePayload(value, Infinity));
 }
@@ -234,7 +242,7 @@ function sizeOf(entries: ReadonlyMap<string, MapEntry>): number {
   return bytes;
 }
 
-/** The entries of each row, in the order of their numbers. Garbage is left out. */
+/** Decodes entries, and groups them by row, sorted by number. Malformed ones are skipped. */
 function inRows(list: readonly Uint8Array[]): ReadonlyMap<string, readonly MapEntry[]> {
   const found = new Map<string, MapEntry[]>();
   for (const entry of list.flatMap((signed) => entryOf(signed) ?? [])) {
@@ -246,7 +254,7 @@ function inRows(list: readonly Uint8Array[]): ReadonlyMap<string, readonly MapEn
   return found;
 }
 
-/** Check the signature as well. */
+/** Decodes an entry. It does not verify the signature. */
 function entryOf(signed: Uint8Array): MapEntry | undefined {
   const body = bodyOf(signed);
   if (!isRecord(body)) return undefined;

@@ -1,30 +1,30 @@
 /**
- * Summaries: plain data that say what a member has. Here they are compared, brought up to date, and cut into parts that
- * fit a message. Pure.
+ * Operations on summaries, the plain data that describe a replica's content: comparing, merging, and splitting them
+ * into parts that fit a message. Sans-I/O.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { utf8Length } from '../../marks/names.ts';
 
-/** One part, in bytes: it fits a payload of 64 KiB with everything around it. */
+/** The size of one part of a delta or a summary, in bytes: with its framing it fits a payload of 64 KiB. */
 export const PART_BYTES: number = 48 * 1024;
-/** What we remember of one summary of one neighbour, in bytes. That of a full group's log takes half. */
+/** The most bytes retained of one summary of one neighbour. The version vector of a full group takes half. */
 const MAX_SUMMARY_BYTES: number = 256 * 1024;
-/** In place of a summary: the neighbour may have something new. */
+/** Stands for a summary that is not known: the neighbour may have anything. */
 export const UNKNOWN: symbol = Symbol('unknown');
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !isBytes(value);
 }
 
-/** Adds the fields that changed. */
+/** Applies the changed fields of a `have` to the summary known so far. A record in `given` may be mutated. */
 export function merged(given: unknown, changes: unknown): unknown {
-  // Members say all names in a list, and then each new one in a record.
+  // A set's first summary is a list of all ids, and each later one a record of the new ids.
   const before = isRecord(changes) ? asRecord(given) : given;
   if (!isRecord(before) || !isRecord(changes)) return isRecord(changes) ? { ...changes } : changes;
   return sizeOf(before) > MAX_SUMMARY_BYTES ? UNKNOWN : Object.assign(before, changes);
 }
 
-/** About how many bytes plain data take, and never less than they do. */
+/** An upper bound on the encoded size of plain data, in bytes. */
 function sizeOf(value: unknown): number {
   if (typeof value === 'string') return 4 + utf8Length(value);
   if (isBytes(value)) return 4 + value.length;
@@ -55,7 +55,7 @@ export function inParts(summaries: Readonly<Record<string, unknown>>): readonly 
 }
 
 function cut(summary: unknown): readonly unknown[] {
-  // Any other list may be a tuple.
+  // Only a list of strings is a set. Any other list may be a tuple, which must stay whole.
   const isList = Array.isArray(summary) && summary.every((one) => typeof one === 'string');
   if (!isList && !isRecord(summary)) return [summary];
   const fields = Object.entries(summary);
@@ -67,7 +67,7 @@ function cut(summary: unknown): readonly unknown[] {
   });
 }
 
-/** A list that does not fit is cut, so we get some of it again. */
+/** Truncates a list that does not fit a `want`. The delta then repeats some ids that this device has. */
 export function short(summary: unknown): unknown {
   if (summary === undefined) return null;
   return Array.isArray(summary) && sizeOf(summary) > PART_BYTES ? cut(summary)[0] : summary;
@@ -80,20 +80,20 @@ export function pick(
   return Object.fromEntries(fields.flatMap((field) => (field in record ? [[field, record[field]]] : [])));
 }
 
-/** The fields that changed. Of anything but a record: all of it. */
+/** The fields of a record that changed. Any other summary is returned whole. */
 export function changedFields(before: unknown, now: unknown): unknown {
   if (!isRecord(before) || !isRecord(now)) return now;
   return Object.fromEntries(Object.entries(now).filter(([field, value]) => !isSame(before[field], value)));
 }
 
-/** A list of names as a record, whose fields are the names. */
+/** Turns a list of ids into a record whose fields are the ids. */
 export function asRecord(summary: unknown): unknown {
   return Array.isArray(summary) ? Object.fromEntries(summary.map((name) => [String(name), 1])) : summary;
 }
 
 /** Whether two pieces of plain data are equal. */
 export function isSame(a: unknown, b: unknown): boolean {
-  // A replica may remember its summary.
+  // A replica may return a cached summary, which needs no deep comparison.
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b);
   const [one, other] = [Object.entries(a), Object.entries(b)];

@@ -1,24 +1,25 @@
-/** Which files go when there are too many. Pure. */
+/** Chooses the files to evict when a group's files exceed their quota. Sans-I/O. */
 import { maxBy } from '../../../base/util/largest-owner.ts';
 import { sizeOf } from '../attachment.ts';
 
-/** What we know of a file on this device. */
+/** The metadata of a file on this device. */
 export interface StoredFile {
-  /** The id of the person who sent it, or {@link US}, or {@link SOMEBODY}. */
+  /** The id of the person who sent the file, or {@link US}, or {@link SOMEBODY}. */
   readonly by: string;
-  /** When it came, in ms since 1970. */
+  /** When the file arrived, in ms since 1970. */
   readonly atMs: number;
   readonly isWhole: boolean;
 }
 
-/** The senders of files that we attached, and of those that no message has. */
+/** Placeholder senders: for files that this device attached, and for files that no message names. */
 export const US: string = 'f'.repeat(64);
 export const SOMEBODY: string = '0'.repeat(64);
 
 /**
- * Whoever takes most loses the oldest first. So nobody can push out what others sent. What we attached stays.
- * @param newest stays, however large it is: somebody just asked for it
- * @returns the names of those that go
+ * The sender with the most bytes loses the oldest file first, so no member can push out the files of others. Files that
+ * this device attached are never evicted.
+ * @param newest stays, however large it is, since it was just requested
+ * @returns the files to evict
  */
 export function filesToEvict(
   files: ReadonlyMap<string, StoredFile>,

@@ -2,7 +2,7 @@
 export class FileLocks {
   readonly #last = new Map<string, Promise<unknown>>();
 
-  /** Runs the work after all that was asked for that file before. */
+  /** Runs the work after all earlier work on the same file has settled. */
   run<T>(file: string, work: () => Promise<T>): Promise<T> {
     const result = (this.#last.get(file) ?? Promise.resolve()).then(work);
     const release = (): void => void (this.#last.get(file) === over && this.#last.delete(file));
@@ -11,7 +11,7 @@ export class FileLocks {
     return result;
   }
 
-  /** Resolves once all that was asked for until now is over. */
+  /** Resolves once all work that is queued now has settled. */
   async settled(): Promise<void> {
     await Promise.all(this.#last.values());
   }

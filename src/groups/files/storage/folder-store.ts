@@ -1,9 +1,9 @@
 /**
- * Files of a group in Node. `<file>` has the content as it was, and `<file>.part` the sender and the hashes. That is
- * called `<file>.whole` once all of the content is safe. So after a crash we look at each chunk again, and a power cut
- * leaves no garbage behind.
+ * Stores a group's files in a folder, in Node. `<file>` has the plain content, and `<file>.part` the sender and the
+ * hash list. That is renamed to `<file>.whole` once the content is durable. So after a crash each chunk of a partial
+ * file is verified again, and a power cut leaves no corrupt file.
  *
- * Apps get the path of a whole file, so it is read-only, and its time of change is a full hour. A file with another
+ * Apps get the path of a whole file, so it is read-only, and its modification time is a full hour. A file with another
  * time was written to since, and is hashed again before it is used.
  */
 import { chmodSync, openAsBlob, readSync, utimesSync, writevSync } from 'node:fs';
@@ -39,7 +39,7 @@ import { chunksIn, expectSize, HashList } from '../source-reader.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 import { unreadable } from '../io-errors.ts';
 
-/** A path says no more about the type of a file. */
+/** Media types by extension, which is all that a path says about a file's type. */
 const TYPES: Readonly<Record<string, string>> = {
   avif: 'image/avif',
   gif: 'image/gif',
@@ -57,30 +57,30 @@ const TYPES: Readonly<Record<string, string>> = {
   webm: 'video/webm',
   webp: 'image/webp',
 };
-/** Begins the names of files that are being attached. */
+/** The name prefix of temporary files, which are being attached. */
 const NEW = 'new-';
-/** Open at the same time: a few that come, and a few that members load. */
+/** The most open file handles: a few for downloads, and a few for members' requests. */
 const MAX_OPEN = 8;
-/** Of the sender's id, ahead of the hashes. */
+/** The size of the sender's id, which precedes the hash list in `<file>.part`. */
 const SENDER_BYTES = 32;
-/** From then on, a disk gets a thread, in ms. Until then, the way there takes longer than a chunk (our choice). */
+/** After I/O slower than this, in ms, the thread pool is used. Otherwise a synchronous call is faster (our choice). */
 const SLOW_MS = 30;
-/** For the owner alone, as `dir` is. */
+/** Only the owner may read and write files, as with `dir`. */
 const MODE = 0o600;
 const READ_ONLY = 0o400;
 const HOUR_MS = 3_600_000;
 
-/** Our choice: hundreds of photos, or one film. */
+/** The default quota for files of others (our choice: hundreds of photos, or one video). */
 export function affordedBytes(): Promise<number> {
   return Promise.resolve(2 ** 30);
 }
 
-/** A computer's owner seldom pays by the byte, and Node could not tell. */
+/** Whether the connection is metered. That is rare for a computer, and Node could not tell. */
 export function paysForData(): boolean {
   return false;
 }
 
-/** Only pages show films. */
+/** Only pages stream video through a service worker, so Node has no such URL. */
 export function videoAddress(
   _file: string,
   _type: string,
@@ -95,7 +95,7 @@ export function aboutPath(path: string): { readonly name: string; readonly type:
 
 /**
  * @param group names the folder
- * @param isGuest only reads, since the group may have the same folder open
+ * @param isGuest opens it read-only, since the running group may have it open, too
  */
 export async function openFileStore(dir: string, group: string, isGuest: boolean = false): Promise<FileStore> {
   const path = join(dir, 'files', group);
@@ -105,7 +105,7 @@ export async function openFileStore(dir: string, group: string, isGuest: boolean
   for (const name of names) {
     const [file = '', state = ''] = name.split('.');
     const others = state === '' ? [`${name}.part`, `${name}.whole`] : [file];
-    // A crash left it behind.
+    // A crash left this temporary or orphaned file behind.
     if (name.startsWith(NEW) || (isFile(file) && !others.some((other) => names.has(other)))) {
       if (!isGuest) await rm(join(path, name), { force: true });
       continue;
@@ -130,7 +130,7 @@ class Folder implements FileStore {
   readonly #locks = new FileLocks();
   #isClosed = false;
   #added = 0;
-  /** The disk kept us waiting the last time. */
+  /** True if the last read or write took longer than {@link SLOW_MS}. */
   #isSlow = false;
 
   constructor(path: string, files: Map<string, StoredFile>) {
@@ -151,18 +151,18 @@ class Folder implements FileStore {
       return file;
     } catch (error) {
       await this.#letGo(place);
-      // The next start removes what is left.
+      // If this fails, the next start removes the temporary file.
       await rm(this.pathOf(place)).catch(() => undefined);
       throw error;
     }
   }
 
-  /** Makes a new file one of ours. */
+  /** Moves a temporary file to its content address, as a file that this device attached. */
   async #adopt(place: string, file: string, hashes: Uint8Array): Promise<void> {
     await this.#check(file);
     const known = this.files.get(file);
     if (known?.isWhole === true) {
-      // A Blob of the file that is here must not notice.
+      // The existing content stays untouched, since a change would invalidate its open Blobs.
       await rm(this.pathOf(place));
       await writeFile(this.#aboutOf(file), senderOf(US), { flag: 'r+' });
       this.files.set(file, { ...known, by: US });
@@ -176,7 +176,7 @@ class Folder implements FileStore {
     await this.#finish(file);
   }
 
-  /** Copies a file. That takes no room where the disk can share it. */
+  /** Copies a file, by copy-on-write where the file system supports it, and yields its chunks. */
   async *#copy(source: string, place: string): AsyncGenerator<readonly Uint8Array[]> {
     const [about] = await Promise.all([stat(source), access(source, constants.R_OK)]).catch((cause: unknown) => {
       throw unreadable(cause);
@@ -198,7 +198,7 @@ class Folder implements FileStore {
     }
   }
 
-  /** All that is there, also holes. The bytes change with the next chunk. */
+  /** Yields all chunks on disk, including holes. They share one buffer, which the next chunk overwrites. */
   async *#chunksIn(place: string): AsyncGenerator<readonly Uint8Array[]> {
     const buffer = new Uint8Array(CHUNK_BYTES);
     for (let chunk = 0; ; chunk += 1) {
@@ -236,7 +236,7 @@ class Folder implements FileStore {
     await this.#makeWritable(file);
   }
 
-  /** Somebody may have cleaned up the node's `files`. */
+  /** Creates the group's folder again, since the user may have cleaned up the node's `files`. */
   async #makeFolder(): Promise<void> {
     if (!this.#isClosed) await makeDirectory(this.#path);
   }
@@ -248,7 +248,7 @@ class Folder implements FileStore {
 
   async write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
     const handle = await this.#handle(file);
-    // Our user has attached it meanwhile.
+    // The user has attached the same file meanwhile.
     if (this.#isWhole(file)) return;
     const place = chunk * CHUNK_BYTES;
     const written = await this.#timed(
@@ -280,7 +280,7 @@ class Folder implements FileStore {
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
     if (before === undefined || before.isWhole) return Promise.resolve();
-    // It can be read from now on. A Blob of it must not see a change after that.
+    // The file is readable from now on, and a later change of its time would invalidate its Blobs.
     this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
@@ -306,7 +306,7 @@ class Folder implements FileStore {
       utimesSync(this.pathOf(file), hour, hour);
       chmodSync(this.pathOf(file), READ_ONLY);
     } catch {
-      // Some file systems can do neither. Then each check hashes the file.
+      // Some file systems support neither call. Then each check hashes the file.
     }
   }
 
@@ -323,7 +323,7 @@ class Folder implements FileStore {
     if (hasSize && (await this.find(file))?.chunks.length === chunksOf(file)) return this.#protect(file);
     const known = this.files.get(file);
     if (known === undefined) return;
-    // The chunks that are still good stay.
+    // The file becomes partial, and its intact chunks stay.
     this.files.set(file, { ...known, isWhole: false });
     await this.#letGo(file);
     await this.#makeFolder();
@@ -383,12 +383,12 @@ class Folder implements FileStore {
 
   async #openFile(file: string): Promise<FileHandle> {
     if (this.#isWhole(file)) return open(this.pathOf(file), 'r');
-    // A crash in `finish` leaves a part that is read-only.
+    // A crash in `finish` leaves a partial file read-only.
     await chmod(this.pathOf(file), MODE).catch(() => undefined);
     return open(this.pathOf(file), 'r+');
   }
 
-  /** Closes a file, once all that goes on there is done. */
+  /** Closes a file's handle, once its pending operations are done. */
   async #letGo(file: string): Promise<void> {
     const handle = this.#open.get(file);
     this.#open.delete(file);

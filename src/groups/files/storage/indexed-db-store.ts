@@ -1,6 +1,6 @@
 /**
- * Files of a group in a browser: chunks in an IndexedDB of the page's origin, since pages on http have no file system.
- * The same names as in folder.ts.
+ * Stores a group's files in a browser, as chunks in IndexedDB, since pages on plain HTTP have no file system. It has
+ * the same exports as folder-store.ts.
  */
 import { hash } from '#ciphers';
 import { concat } from '../../../base/util/concat.ts';
@@ -17,27 +17,27 @@ import type { FileSource, FileStore } from './file-store.ts';
 
 export { videoAddress } from '../streaming/video-source.ts';
 
-/** The share of the page's room that files may take (our choice). */
+/** The share of the origin's storage quota that files may take (our choice). */
 const SHARE = 1 / 4;
 const MOST_BYTES: number = 2 ** 30;
-/** Files up to this size are shown before they are written, which takes a browser longer than all the rest. */
+/** Files up to this size are readable before they are written, which takes a browser longer than the download. */
 const SHOWN_BYTES: number = 32 * 2 ** 20;
-/** Chunks that we read at the same time. */
+/** The most chunks that are read in one request. */
 const AT_ONCE = 16;
-/** Keys: `about/<file>` for what we know of a file, `<file>!` for its hashes, `<file>#<number>` for a chunk. */
+/** Keys: `about/<file>` for a file's metadata, `<file>!` for its hash list, `<file>#<number>` for a chunk. */
 const ABOUT = 'about/';
 const [LIST, CHUNK] = ['!', '#'];
-/** What browsers call the errors of a connection that they have closed. */
+/** The names of the errors of a database connection that the browser has closed. */
 const LOST: readonly string[] = ['InvalidStateError', 'UnknownError', 'AbortError'];
 
 export async function affordedBytes(): Promise<number> {
-  // Pages on http cannot ask.
+  // Pages on plain HTTP have no `navigator.storage`.
   const { quota = MOST_BYTES / SHARE } =
     'storage' in navigator ? await navigator.storage.estimate().catch(() => ({}) as StorageEstimate) : {};
   return Math.min(MOST_BYTES, quota * SHARE);
 }
 
-/** Whether the browser says that this device has a mobile connection, or shall save data. Safari and Firefox do not. */
+/** Whether the browser reports a mobile connection or data saving. Safari and Firefox report neither. */
 export function paysForData(): boolean {
   const { connection } = navigator as { connection?: { readonly type?: string; readonly saveData?: boolean } };
   return connection?.type === 'cellular' || connection?.saveData === true;
@@ -100,7 +100,7 @@ class PageFiles implements FileStore {
         await this.#put(keyOf(file, chunk), new Uint8Array(await blob.arrayBuffer()));
       await this.#finish(file);
     } catch (error) {
-      // Half a file would take up the room that was too small for all of it.
+      // A partial file would only occupy the space that was too small for all of it.
       await this.#remove(file).catch(() => undefined);
       throw error;
     }
@@ -109,7 +109,7 @@ class PageFiles implements FileStore {
   async find(file: string): ReturnType<FileStore['find']> {
     const hashes = await this.#use((db) => db.get(bytesOf(file + LIST)));
     if (hashes === undefined || !file.startsWith(readHex(await hash([hashes]), 0))) return undefined;
-    // A browser writes all of an entry or nothing.
+    // IndexedDB writes a value atomically, so the chunks need no verification.
     const keys = await this.#use((db) => db.keys(from(file + CHUNK)).all());
     return { hashes, chunks: keys.map((key) => Number(textOf(key).slice(file.length + CHUNK.length))) };
   }
@@ -129,7 +129,7 @@ class PageFiles implements FileStore {
     if (sizeOf(file) > SHOWN_BYTES) return written;
     const fresh = this.#fresh.get(file) ?? new Map<number, Blob>();
     this.#fresh.set(file, fresh.set(chunk, new Blob([...pieces] as BlobPart[])));
-    // `finish` waits for it.
+    // `finish` awaits the write, and reports its failure.
     written.catch(() => undefined);
     this.#writing.set(file, [...(this.#writing.get(file) ?? []), written]);
   }
@@ -143,7 +143,7 @@ class PageFiles implements FileStore {
 
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
-    // It can be read from now on.
+    // The file is readable from now on, before its writes have finished.
     if (before !== undefined) this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
   }
@@ -163,7 +163,7 @@ class PageFiles implements FileStore {
     }
   }
 
-  /** The user may have deleted the data of the site while the page ran. */
+  /** Checks that a whole file still exists: the user may have deleted the site's data while the page ran. */
   check(file: string): Promise<void> {
     if (this.#fresh.has(file)) return Promise.resolve();
     return this.#locks.run(file, async () => {
@@ -181,7 +181,7 @@ class PageFiles implements FileStore {
       const stored = numbers.filter((chunk) => fresh?.has(chunk) !== true);
       const found =
         stored.length === 0 ? [] : await this.#use((db) => db.getMany(stored.map((chunk) => keyOf(file, chunk))));
-      // The database had no room for it.
+      // A chunk is missing if the database had no room for it.
       if (found.includes(undefined)) throw new Error('A part of the file is missing.');
       for (const chunk of numbers) chunks.push(fresh?.get(chunk) ?? new Blob([found.shift() as BlobPart]));
     }
@@ -201,7 +201,7 @@ class PageFiles implements FileStore {
   async #remove(file: string): Promise<void> {
     for (const known of [this.files, this.#fresh, this.#writing]) known.delete(file);
     await this.#use((db) => db.del(bytesOf(ABOUT + file)));
-    // Another file may only be larger, so that its name goes on.
+    // The separator is part of the prefix, since another file's name may extend this one's by a digit.
     for (const kind of [LIST, CHUNK]) await this.#use((db) => db.clear(from(file + kind)));
   }
 
@@ -212,7 +212,7 @@ class PageFiles implements FileStore {
     await this.#db.close();
   }
 
-  /** A browser closes the databases of a page in the background. Then the work is done again, on a new connection. */
+  /** Runs work on the database. Browsers close those of a background page, so it retries once on a new connection. */
   async #use<T>(work: (db: IndexedDbLevel) => Promise<T>): Promise<T> {
     try {
       return await work(this.#db);
@@ -242,7 +242,7 @@ function keyOf(file: string, chunk: number): Uint8Array {
   return bytesOf(chunk === HASHES ? file + LIST : file + CHUNK + String(chunk).padStart(8, '0'));
 }
 
-/** All keys that begin like this. None has a character after `~`. */
+/** The range of all keys with this prefix. No key has a character above `~`. */
 function from(start: string): { readonly gte: Uint8Array; readonly lt: Uint8Array } {
   return { gte: bytesOf(start), lt: bytesOf(`${start}~`) };
 }

@@ -1,16 +1,16 @@
-/** How a `<video>` or an `<audio>` asks for a part of a file, which may still be coming. Pure. */
+/** HTTP range requests, by which a `<video>` or an `<audio>` reads a file that may still be downloading. Sans-I/O. */
 
-/** Addresses of such files in a page. `film-worker.ts` answers them. */
+/** The URL prefix of streamed files in a page. `video-worker.ts` answers the requests. */
 export const VIDEO_PATH = '/hearsay-film/';
 
-/** The worker asks the page for the bytes from a place on. */
+/** The service worker's request to the page for a file's bytes from an offset on. */
 export interface VideoRequest {
   readonly film: string;
   readonly place: number;
 }
 
 export interface VideoResponse {
-  /** As many as are there in one piece. */
+  /** The bytes from the requested offset to the end of their chunk. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly type: string;
 }
@@ -33,7 +33,7 @@ export function rangeOf(header: string | null | undefined, size: number): ByteRa
   return first <= last ? { first, last } : 'none';
 }
 
-/** The beginning of an answer over HTTP. @param range what it has, or `undefined` for all of the file */
+/** The status and headers of a response. @param range the bytes that it has, or `undefined` for the whole file */
 export function headOf(
   range: ByteRange | undefined,
   size: number,

@@ -1,13 +1,13 @@
-/** Gives a file of a group to a browser over HTTP, also while it is still coming. */
+/** Serves a group's file over HTTP, with range requests, also while it is still downloading. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { headOf, rangeOf } from './range-request.ts';
 import type { GroupFile } from '../file-types.ts';
 
 /**
- * Answers a request for all of a file or for a part of it, so an `<img>`, an `<audio>` and a `<video>` can have it as
- * their `src`. Check first who asks.
- * @param headers go with the answer
+ * Answers a request for a file or a range of it, so an `<img>`, an `<audio>` and a `<video>` can have it as their
+ * `src`. The caller must authorise the request first.
+ * @param headers added to the response
  */
 export async function serveFile(
   file: GroupFile,
@@ -22,7 +22,7 @@ export async function serveFile(
   response.writeHead(head.status, { ...headers, ...head.headers });
   if (request.method === 'HEAD') return void response.end();
   const { first, last } = range ?? { first: 0, last: size - 1 };
-  // A browser ends the request when somebody jumps elsewhere.
+  // A browser aborts the request when the user seeks, which is no error.
   await pipeline(partOf(file, first, last), response).catch(() => undefined);
 }
 

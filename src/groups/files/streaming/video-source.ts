@@ -1,10 +1,10 @@
-/** The page's side of `film-worker.ts`: gives it the bytes of films that are still coming. */
+/** The page's side of `video-worker.ts`: gives it the bytes of audio and video files that are still downloading. */
 import { VIDEO_PATH } from './range-request.ts';
 import type { VideoResponse, VideoRequest } from './range-request.ts';
 
-/** A worker of the app's own does not answer. */
+/** How long to wait for the service worker's answer, in ms. An app's own worker never answers. */
 const ANSWER_MS = 1_000;
-/** Films that the page can show without asking for their address again. */
+/** The most files whose URLs stay valid without another call of `videoAddress`. */
 const MAX_VIDEOS = 1_000;
 
 type Read = (offset: number) => Promise<Uint8Array>;
@@ -12,7 +12,7 @@ type Read = (offset: number) => Promise<Uint8Array>;
 const videos = new Map<string, { readonly type: string; readonly read: Read }>();
 let isListening = false;
 
-/** @returns an address for a `<video>` or an `<audio>`, or `undefined` if the page has not registered our worker */
+/** @returns a URL for a `<video>` or an `<audio>`, or `undefined` if the page has not registered hearsay's worker */
 export async function videoAddress(file: string, type: string, read: Read): Promise<string | undefined> {
   if (!(await hasWorker())) return undefined;
   videos.delete(file);
@@ -23,7 +23,7 @@ export async function videoAddress(file: string, type: string, read: Read): Prom
 }
 
 async function hasWorker(): Promise<boolean> {
-  // Pages on http cannot have one, and a worker with a node in it has none of its own.
+  // Pages on plain HTTP cannot have a service worker, and a web worker that runs a node has none of its own.
   const workers = (navigator as Partial<Navigator>).serviceWorker;
   if ((await workers?.getRegistration()) === undefined) return false;
   const { active } = await workers!.ready;

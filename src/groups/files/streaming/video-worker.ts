@@ -1,6 +1,6 @@
 /**
- * A service worker that shows films while they come: it asks the page for the bytes that a `<video>` wants. The build
- * makes one plain script of it, which apps copy beside their page.
+ * A service worker that streams video while it downloads: it asks the page for the bytes that a `<video>` requests. The
+ * build makes the plain script `film-worker.js` of it, which apps copy beside their page.
  */
 import { isFile, sizeOf } from '../attachment.ts';
 import { VIDEO_PATH, headOf, rangeOf } from './range-request.ts';
@@ -25,7 +25,7 @@ interface ServiceWorkerScope {
 }
 const scope = globalThis as unknown as ServiceWorkerScope;
 
-// A page asks whether we are there. From then on, its requests come to us.
+// A page probes for this worker, which then claims the page, so that its requests come here.
 scope.addEventListener('message', (event) => {
   const [port] = event.ports;
   if (event.data === VIDEO_PATH) event.waitUntil(scope.clients.claim().then(() => port?.postMessage(VIDEO_PATH)));
@@ -47,7 +47,7 @@ async function answer({ clientId, request }: Fetching, pathname: string): Promis
   const first = range?.first ?? 0;
   const start = await ask(page, { film: video, place: first });
   if (start === undefined) return new Response(null, { status: 404 });
-  // Browsers end a worker whose answer takes long. So whoever asks for the rest gets a piece, and asks again.
+  // Browsers end a worker whose response takes long, so an open-ended range gets one piece, and is requested again.
   const isOpen = range !== undefined && header?.endsWith('-') === true;
   const given = isOpen ? { first, last: first + start.bytes.length - 1 } : range;
   return new Response(bodyOf(page, video, start, first, given?.last ?? size - 1), headOf(given, size, start.type));

@@ -32,7 +32,7 @@ import { COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire.ts';
 import type { MessageCodec } from '../wire.ts';
 import { isNamedBy } from './take-backs.ts';
 
-/** The byte behind a header. */
+/** The values of the byte after a header, which says whether the content or a take-back follows. */
 const CONTENT = 0;
 const TAKE_BACK = 1;
 const HASH_BYTES = 32;
@@ -40,7 +40,7 @@ const SALT_BYTES = 16;
 const NONE = new Uint8Array(0);
 const CONTENT_TAG = tagOf(3, 'content');
 
-/** A log may also hold messages from before the group's upgrade. They keep their format and their signatures. */
+/** The v3 codec. It also reads messages from before the group's upgrade, which keep their format and signatures. */
 export const DETACHED_MESSAGES: MessageCodec = {
   entryOf: (signed) => (isDetached(signed) ? read(signed)?.entry : COUNTED_MESSAGES.entryOf(signed)),
 
@@ -54,7 +54,7 @@ export const DETACHED_MESSAGES: MessageCodec = {
     };
     const entries = provenIn(list, entryOf, isSigned);
     if (entries.every(({ takeBack }) => takeBack === undefined)) return entries;
-    // A difference mostly has the take-backs of its erased messages, which spares a signature check for each.
+    // A delta usually includes the take-backs of its erased messages, which spares a signature check for each.
     const proven = new Set(entries.filter(isTakeBack).map(({ signed }) => hashOfMessage(signed)));
     return entries.filter(
       ({ takeBack }) =>
@@ -76,7 +76,7 @@ export const DETACHED_MESSAGES: MessageCodec = {
   },
 };
 
-/** The same message with the take-back in place of its salt and content. */
+/** The erased form of a message: its header, with the take-back in place of its salt and content. */
 export function erased({ signed, seenAt }: Entry, takeBack: Entry): Entry {
   const { entry } = read(concat([headerOf(signed), Uint8Array.of(TAKE_BACK), takeBack.signed]))!;
   return Object.assign(entry, { seenAt });

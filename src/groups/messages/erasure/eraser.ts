@@ -1,10 +1,10 @@
 /**
- * Erases the content of messages that were taken back, whichever of the two arrives first. `kept-messages.ts` stores
- * the result, and `take-backs.ts` has the rule. Pure.
+ * Erases the content of messages that were taken back, whichever of the two arrives first. `message-store.ts` stores
+ * the result, and `take-backs.ts` has the rule. Sans-I/O.
  *
  * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
- * take-back that other members accept. An entry that loses its proof becomes a gap again, so nobody offers what others
- * refuse, and anti-entropy converges.
+ * take-back that other members accept. An entry that loses its proof becomes a gap again, so no member offers an entry
+ * that others refuse, and anti-entropy converges.
  */
 import { attachmentsIn } from '../../files/attachment.ts';
 import { isPeerId } from '../../../base/ids.ts';
@@ -19,9 +19,9 @@ import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-messages.ts';
 import { isSamePerson, TakeBacks } from './take-backs.ts';
 
-/** Saved by author: the numbers of the entries that are or hold a take-back. So a start need not read the log. */
+/** The key of an index, by author, of the entries that are or hold a take-back. It spares a start reading the log. */
 const HOLDERS = 'take-backs';
-/** Blank entries in memory (our choice: 4 MiB at most). */
+/** The most blank entries, which are headers without content, held in memory (our choice: 4 MiB at most). */
 const MAX_BLANKS = 4_096;
 
 export interface EraserPort {
@@ -30,11 +30,11 @@ export interface EraserPort {
   readonly saved: ReadonlyMap<string, unknown>;
   tombstones(): readonly Entry[];
   save(key: string, value: unknown): void;
-  /** Stores the erased entry in place of the other. */
+  /** Replaces a stored entry by its erased form. */
   replace(entry: Entry, erased: Entry): void;
   /** Deletes the pruned messages of this author that a block still holds. */
   trim(author: PeerId): void;
-  /** The content of this entry has to leave the store's files and the keepers, too. */
+  /** Has the content of this entry purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
   /** Stores an entry that was blank when it arrived. */
   take(entry: Entry): void;
@@ -42,7 +42,7 @@ export interface EraserPort {
 
 export class Eraser {
   readonly #port: EraserPort;
-  /** See {@link HOLDERS}. Read at the first use, like the index. */
+  /** The index that is saved under {@link HOLDERS}. It is read at its first use. */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
   #index: TakeBacks | undefined;
@@ -64,14 +64,14 @@ export class Eraser {
     return takeBack === undefined ? !isBlank : isSamePerson(this.#port.members.members, entry, takeBack);
   }
 
-  /** Call it with each genuine entry that arrives. @returns the form in which to store it, if any */
+  /** Call it with each verified entry that arrives. @returns the form in which to store it, if any */
   arrived(entry: Entry): Entry | undefined {
     if (entry.takeBack !== undefined && !this.accepts(entry)) return undefined;
     const { log, members } = this.#port;
     const { author, number } = entry;
     const brought = takeBackIn(entry);
     if (brought !== undefined) {
-      // It counts even if the log has no place for it, as on a full device.
+      // The take-back applies even if the log does not store its entry, as on a full device.
       const counts = number <= (members.members.get(author)?.upTo ?? 0);
       if (counts && log.get(author, number) === undefined) this.#due.push(brought);
       return entry;
@@ -83,7 +83,7 @@ export class Eraser {
     return undefined;
   }
 
-  /** The log has taken this entry. */
+  /** Indexes the take-back of an entry that the log has stored. */
   stored(entry: Entry): void {
     if (this.#blanks.size > 0) this.#blanks.delete(idOf(entry.author, entry.number));
     const takeBack = takeBackIn(entry);
@@ -93,7 +93,7 @@ export class Eraser {
     this.#hasUnsavedHolders = true;
   }
 
-  /** The log or the tombstones no longer have these entries. */
+  /** Unindexes entries that have left the log or the tombstones. */
   dropped(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const takeBack = takeBackIn(entry);
@@ -105,7 +105,7 @@ export class Eraser {
     }
   }
 
-  /** These take-backs have become tombstones. @param areNew true if a member gave them */
+  /** Indexes take-backs that have become tombstones. @param areNew true if they came from a member */
   retained(tombstones: readonly Entry[], areNew: boolean): void {
     for (const takeBack of tombstones.flatMap((one) => takeBackIn(one) ?? [])) {
       this.#takeBacks.add(takeBack);
@@ -114,7 +114,7 @@ export class Eraser {
   }
 
   /**
-   * The members have changed, so a take-back may cover other entries than before.
+   * Applies the take-backs again after a change of the members, since each may cover other entries than before.
    * @returns the erased entries whose take-back is no longer by the same person
    */
   recount(): readonly Entry[] {
@@ -135,7 +135,10 @@ export class Eraser {
     return unproven;
   }
 
-  /** Call it near the end of each event: one pass over the log serves all take-backs. @returns whether any came */
+  /**
+   * Applies the event's new take-backs in one pass over the log. Call it near the end of each event.
+   * @returns whether there were any
+   */
   flush(): boolean {
     if (this.#due.length === 0) return false;
     const takeBacks = this.#due.splice(0);
@@ -146,7 +149,7 @@ export class Eraser {
     return true;
   }
 
-  /** The last step of each event. */
+  /** Saves the {@link HOLDERS} index if it has changed. Call it after {@link flush}. */
   saveIndex(): void {
     if (!this.#hasUnsavedHolders) return;
     this.#hasUnsavedHolders = false;
@@ -154,7 +157,7 @@ export class Eraser {
     this.#port.save(HOLDERS, lines.length === 0 ? undefined : Object.fromEntries(lines));
   }
 
-  /** Erases the stored entries that these cover, and stores the blank ones. */
+  /** Erases the stored entries that these take-backs cover, and stores the covered blank ones in erased form. */
   #apply(takeBacks: readonly Entry[]): void {
     if (takeBacks.length === 0) return;
     const { log, members } = this.#port;
@@ -170,7 +173,7 @@ export class Eraser {
     }
   }
 
-  /** A pruned message is out of the log, but perhaps not out of its block, the store's files or the keepers. */
+  /** Erases the remains of a pruned message, which may still be in its block, the database's files or at keepers. */
   #erasePruned(takeBack: Entry): void {
     const { log, members } = this.#port;
     const [author, digits] = takeBack.changes!.id.split('/');
@@ -178,7 +181,7 @@ export class Eraser {
     if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
     if (log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
-    // Its edits may be by other devices.
+    // The message's edits may be by other devices of the same person.
     for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
     this.#port.erased(author, number);
   }

@@ -1,6 +1,7 @@
 /**
  * Decides which entries a take-back covers: the message, its edits and its copies. The answer follows from two headers
- * and the members alone, so an erased entry can carry its own proof. Pure.
+ * and the members alone, so an erased entry can carry its own proof. docs/protocol/messages.md specifies erasure.
+ * Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { isOfApp } from '../app-log.ts';
@@ -15,14 +16,14 @@ type Name = readonly [id: string, hash?: string | undefined];
 
 type Position = Pick<Entry, 'author' | 'number'>;
 
-/** Whether the take-back means this entry, whoever signed it. */
+/** Whether the take-back names this entry. It does not check who signed the take-back. */
 export function isNamedBy(entry: Entry, takeBack: Entry): boolean {
   if (!isDetached(entry.signed) || isTakeBack(entry) || isOfApp(entry) || !appliesTo(entry, takeBack)) return false;
   const names = namesOf(entry);
   return namesOf(takeBack).some((name) => names.some((other) => isSameMessage(name, other)));
 }
 
-/** Whether one person wrote both: the devices have one owner now, or had one when they wrote. */
+/** Whether one person wrote both entries: the devices have one owner now, or had one when they wrote. */
 export function isSamePerson(members: ReadonlyMap<PeerId, Member>, one: Position, other: Position): boolean {
   if (one.author === other.author) return true;
   const [a, b] = [members.get(one.author), members.get(other.author)];
@@ -72,7 +73,7 @@ function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
   return original === undefined ? [id] : [id, partsOfOrigin(original)[0]];
 }
 
-/** A change of group protocol v2 has only the start of a hash, or none. */
+/** Compares hashes by prefix, since a change of group protocol v2 has only the start of a hash, or none. */
 function isSameMessage([id, hash = '']: Name, [otherId, otherHash = '']: Name): boolean {
   return id === otherId && (hash.startsWith(otherHash) || otherHash.startsWith(hash));
 }
