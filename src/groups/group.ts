@@ -126,27 +126,29 @@ export interface Keeper {
 /** A problem worth logging. */
 export interface GroupEvent {
   /**
-   * - `invalid`: a message does not fit the schema, so it is not shown. Or what you show in a document is no JSON.
-   * - `two-faced`: a person signed two different messages with one number, or two handovers. Members may have
-   *   different ones.
+   * The kind of problem:
+   * - `invalid`: a message does not fit the schema, so it is not shown. Or your status in a document is no JSON.
+   * - `two-faced`: a person signed two different messages with one number, or two handovers. Members may have different
+   *   ones.
    * - `proposal`: a `person` is proposed as the owner. See {@link Group.proposals}.
-   * - `removed`: somebody removed us.
-   * - `unheard`: we are removing a `person`, or making one a reader, while members are offline who may have seen more
-   *   of that person than we.
+   * - `removed`: somebody removed this device.
+   * - `unheard`: this device is removing a `person`, or making one a reader, while members are offline who may have
+   *   seen more of that person than it has.
    * - `revoked`: a removal deleted messages or the admission of a `person`, which its author had not seen. So does
    *   making the person a reader.
-   * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed
-   *   devices get nothing new, and the node of a member who has the right removes them again. If the author had
-   *   lost the role for it, the person is back until somebody removes them again.
-   * - `lost-device`: a lost device of a `person`, or of ours, is in this group, and this node cannot remove it.
-   * - `not-linked`: another device of ours could not be let into this group.
-   * - `keeper`: a friend who keeps for the group lost something, or gave something that members did not put there.
+   * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed devices
+   *   get nothing new, and the node of a member who has the right removes them again. If the author had lost the role
+   *   for it, the person is back until somebody removes them again.
+   * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
+   * - `not-linked`: another device of yours could not be let into this group.
+   * - `keeper`: a friend who stores messages for the group lost something, or gave something that members did not put
+   *   there.
    * - `too-large`: shared data, or what you show in a document, are too large for others.
    * - `not-saved`: this device cannot save a document, so the changes are gone when the app ends, unless others have
    *   them. Or it is full, and stores fewer messages of others, or no more files.
-   * - `restored`: this node runs on a copy of its directory, such as a backup. What came later is missing until a
-   *   member who has it is online.
-   * - `bad-file`: a member sent something else than the file that we asked for. We ask others.
+   * - `restored`: this node runs on a copy of its directory, such as a backup. Newer data are missing until a
+   *   member who has them is online.
+   * - `bad-file`: a member sent other data than the requested file. This device asks other members.
    * - `stopped`: this device can no longer read or write the group, so it has closed. `node.group` opens it anew.
    */
   readonly name:

@@ -67,7 +67,7 @@ const loadLegacyRules = /* @__PURE__ */ lazily(async () =>
   provideLegacyRules(await import('./membership/legacy-rules-chunk.ts')),
 );
 
-/** Takes the place of `load` for v1 and v2, for a caller that runs cores synchronously and imports the code itself. */
+/** Replaces `load` for v1 and v2, for a caller that runs cores synchronously and imports the code itself. */
 export function provideLegacyRules(code: typeof EarlierRules): void {
   legacyRules = code;
 }

@@ -1,7 +1,7 @@
-/** Tells the apps of our user from everything else that has a name in the store. */
+/** Distinguishes the user's apps from the other agents in the store, such as groups. */
 import type { Store } from '../../store/store.ts';
 
-/** How the store's meta keys begin that mark an app. */
+/** The prefix of the store's meta keys that mark an agent as an app. */
 const APP_MARKER_PREFIX = 'app/';
 
 /** Whether the name is neither that of a group's topic nor of a part of the node that may hold much data. */
@@ -9,7 +9,7 @@ export function mayBeApp(name: string): boolean {
   return !/^(group\/[0-9a-f]{48}|hearsay\/(me|kept|kept-for-members))$/.test(name);
 }
 
-/** Notes that `node.run` has started an agent, outside of any group. */
+/** Records that `node.run` has started an agent, outside of any group. */
 export function markApp(store: Store, name: string): void {
   store.writeMeta(APP_MARKER_PREFIX + name, Uint8Array.of(1));
 }

@@ -1,21 +1,24 @@
-/** Compares our user's devices in one group with those of `node.me`. */
+/** Compares the user's devices in one group with those in the device group of `node.me`. */
 import { claimantOf } from '../membership/grants.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 export interface DeviceDifferences {
-  /** Devices of ours that were never in. One that was removed, or left, comes back only at the user's word. */
+  /**
+   * The user's devices that were never in the group. One that was removed or left returns only if the user asks for it.
+   */
   readonly missing: readonly PeerId[];
-  /** Devices of ours that joined on their own, later in the log than this one, and count as another person. */
+  /** The user's devices that joined on their own, later in the log than this one, and count as another person. */
   readonly apart: readonly PeerId[];
-  /** Devices and backup keys that are not ours any more, and are still in. */
+  /** Devices and backup keys that are no longer the user's, and are still in the group. */
   readonly lost: readonly PeerId[];
 }
 
 /**
- * @param wanted our devices that should be in the group
- * @param out devices and backup keys that were ours
+ * Finds the changes that would bring a group in line with the device group.
+ * @param wanted the user's devices that should be in the group
+ * @param out devices and backup keys that are no longer the user's
  */
 export function differencesIn(
   group: MembershipLog,
@@ -41,9 +44,9 @@ export function differencesIn(
 }
 
 /**
- * Those of the lost devices that are in a group, and the devices that they let in as their own without `node.me`
- * knowing. A thief's second device would be one of these.
- * @param mine the group of our devices
+ * The lost devices that are in a group, and the devices that they claimed there without the device group knowing, such
+ * as a thief's second device.
+ * @param deviceGroup the membership log of the device group
  * @param backups ids of grants for backups that go on working
  */
 export function withDependentDevices(
@@ -53,7 +56,7 @@ export function withDependentDevices(
   backups: readonly string[],
 ): readonly PeerId[] {
   const found = new Set(lost);
-  // A grant comes after that of its signer.
+  // One pass is enough, since each grant comes after that of its signer.
   for (const { id, device, under, isOwn } of group.grants) {
     const isVouchedFor = deviceGroup.isIn(device) || backups.includes(id);
     const hasOtherGrant = (): boolean =>

@@ -1,4 +1,7 @@
-/** The new device's side of a link: knocks at the device that made it, and waits for the answer of its user. */
+/**
+ * The new device's side of device linking: sends a request to the device that made the link, and waits for its user's
+ * answer (docs/protocol/devices.md, "Linking a device").
+ */
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
@@ -18,33 +21,36 @@ export interface DeviceLinkClientPort {
   readonly our: PeerId;
   readonly clock: Clock;
   readonly peers: RemoteAgents;
-  /** The agent `hearsay/me` on the wire. */
+  /** The wire name of the agent `hearsay/me`. */
   readonly place: string;
   readonly deviceName: string;
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
 
-/** What a new device gets. */
+/** The answer that admits a new device: the credentials of the device group, and the user's settings. */
 export interface DeviceWelcome extends GroupCredentials {
-  /** The person's first device in the group of all devices. */
+  /** The person's first device in the device group. */
   readonly person: PeerId;
-  /** What our user is called. */
+  /** The user's name. */
   readonly name: string;
   /** Blocks and configs, as in src/groups/devices/my-trust.ts. Release 9ff840f neither sends nor reads them. */
   readonly trust?: unknown;
 }
 
-/** How long the other device may be unreachable during the question, in ms (our choice: a phone's app wakes up). */
+/** How long the other device may be unreachable while its user is asked, in ms (our choice: a phone's app wakes up). */
 const ABSENT_MS = 5 * 60_000;
 
-/** @returns the welcome, and the device that made the link */
+/**
+ * Asks to be linked.
+ * @returns the welcome, and in `by` the device that made the link
+ */
 export async function requestDeviceLink(
   port: DeviceLinkClientPort,
   link: string,
   showCode: (code: string) => void,
 ): Promise<DeviceWelcome & { readonly by: PeerId }> {
   const { our, clock, peers, place, deviceName, connect } = port;
-  // The other device decides whether the link has expired: our clock may be ahead of its own.
+  // The other device decides whether the link has expired: this device's clock may be ahead.
   const { inviter, addresses, token } = parseInvite(link, 0, 'device');
   if (inviter === our) throw failed('HEARSAY_BAD_INVITE', 'This device made the link. Open it on the new one.');
   await connect(addresses, inviter);
@@ -87,7 +93,7 @@ export async function requestDeviceLink(
         resolve({ ...welcome, by: inviter });
       },
       rumors: () => undefined,
-      // It subscribes again with the next link.
+      // The subscription is renewed with the next connection.
       lost: () => void (cancelAbsence ??= clock.after(ABSENT_MS, gone)),
       kicked: gone,
     });

@@ -1,6 +1,6 @@
 /**
- * Lets new devices of our user in. Each link lives here only, as long as it is valid and this process runs. So it never
- * waits anywhere for somebody to find it.
+ * The existing device's side of device linking: makes links, and asks the user about each device that presents one
+ * (docs/protocol/devices.md, "Linking a device"). Links are held only in memory, so nobody can find one on disk later.
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -15,7 +15,10 @@ import type { Me, Newcomer } from './me.ts';
 export interface DeviceLinkServerPort {
   readonly clock: Clock;
   readonly invites: Invites;
-  /** Makes the device one of ours. @returns the welcome */
+  /**
+   * Admits the device to the device group.
+   * @returns the welcome
+   */
   admit(device: PeerId, speaks: number): Promise<unknown>;
   answer(path: string, answer: DeviceLinkAnswer): void;
 }
@@ -23,19 +26,19 @@ export interface DeviceLinkServerPort {
 interface Link {
   readonly confirm: Parameters<Me['link']>[0]['confirm'];
   readonly expiresMs: number;
-  /** The devices that knocked, and what each of them knows. */
+  /** The devices that have presented this link, each with the latest answer to it. */
   readonly requests: Map<PeerId, DeviceLinkAnswer>;
-  /** Our user is asked about one after the other. */
+  /** Serialises the confirmations, so that the user is asked about one device at a time. */
   queue: Promise<void>;
 }
 
-/** Links at once, and devices that may knock with one: the others found it somewhere (our choice). */
+/** The most links at once, and the most devices that may present one link: more means that it leaked (our choice). */
 const MAX_LINKS = 16;
 const MAX_REQUESTS = 8;
 
 export class DeviceLinkServer {
   readonly #port: DeviceLinkServerPort;
-  /** By token in hex. */
+  /** The open links, by token in hex. */
   readonly #links = new Map<string, Link>();
 
   constructor(port: DeviceLinkServerPort) {
@@ -62,7 +65,7 @@ export class DeviceLinkServer {
     const link = this.#links.get(request.token);
     if (link === undefined) return undefined;
     const { requests, expiresMs } = link;
-    // A device whose link was lost comes again.
+    // A device that lost its connection asks again, and gets the same answer.
     const before = requests.get(request.device);
     if (before !== undefined) return before;
     if (requests.size >= MAX_REQUESTS || isUsed(link) || expiresMs <= this.#port.clock.now()) return undefined;
@@ -78,7 +81,7 @@ export class DeviceLinkServer {
       const isOurs = !isUsed(link) && (await link.confirm({ name, code } satisfies Newcomer));
       if (isOurs === true) answer = { type: 'welcome', welcome: await this.#port.admit(device, speaks) };
     } catch {
-      // Whatever went wrong in the app, it was no yes.
+      // A failure, in the app's `confirm` or in the admission, counts as a refusal.
     }
     link.requests.set(device, answer);
     this.#port.answer(path, answer);
@@ -89,7 +92,9 @@ function isUsed({ requests }: Link): boolean {
   return [...requests.values()].some(({ type }) => type === 'welcome');
 }
 
-/** Our dice make it once the device has knocked, so nobody can choose a key that fits. */
+/**
+ * A six-digit confirmation code. It is drawn after the request has arrived, so nobody can choose a key that matches it.
+ */
 function newCode(): string {
   const [a = 0, b = 0, c = 0, d = 0] = primitives().randomBytes(4);
   const digits = String((a * 2 ** 24 + b * 2 ** 16 + c * 2 ** 8 + d) % 1_000_000).padStart(6, '0');

@@ -1,5 +1,5 @@
 /**
- * The part of `node.me` that creates, joins and opens the group of our devices, and links devices and backups to it.
+ * The part of `node.me` that creates, joins and opens the device group, and links devices and backups to it.
  * `me-handle.ts` loads it on demand.
  */
 import { HearsayError } from '../../base/errors.ts';
@@ -27,9 +27,9 @@ const loadBackups = /* @__PURE__ */ lazily(() => import('./backup/backup.ts'));
 
 export interface DevicePort {
   device(): NodeOnDisk;
-  /** What our user is called, if somebody has said so. */
+  /** The user's name, if one was given. */
   givenName(): string | undefined;
-  /** Another device has changed a block or a config, or there are other warnings. */
+  /** Called when another device has changed a block or a config, or when the warnings have changed. */
   trustChanged(): void;
   readonly hold: PauseApp;
 }
@@ -64,13 +64,13 @@ export class DeviceLinking {
     });
   }
 
-  /** Opens the group of our devices at the start of the node. */
+  /** Opens the device group at the start of the node. */
   async resume(group: SavedGroup): Promise<MyDevices> {
     this.backedUpMs = await lastBackupMs(this.#port.device());
     return this.#open(group, false);
   }
 
-  /** A backup is older than what the other devices have, so they get some seconds to answer. */
+  /** Loads blocks and configs. After a restore it first gives the other devices some seconds to send newer ones. */
   async learnTrust(myDevices: MyDevices): Promise<void> {
     const isRestored = this.#app.peek(IS_RESTORED) === true;
     if (isRestored) await myDevices.answered().then(() => myDevices.reconciled());
@@ -91,7 +91,7 @@ export class DeviceLinking {
       answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),
     });
     const link = await this.linkServer.open(confirm);
-    // Everything is ready when the new device comes.
+    // Reconcile now, so that the device map is complete when the new device comes.
     void myDevices.reconciled();
     return link;
   }
@@ -113,7 +113,7 @@ export class DeviceLinking {
     const invite = memberHash(token);
     const before = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
     if (before?.invite === invite) return;
-    // We may have been removed without hearing of it, so a new link of a known device knocks, too.
+    // This device may have been removed without knowing it, so it also follows a new link of a device that it knows.
     const devices = this.#list.devices();
     const isKnown = devices.some(({ id, isThis }) => id === inviter && !isThis);
     if (devices.length > 1 && !isKnown)
@@ -122,12 +122,12 @@ export class DeviceLinking {
         message: 'This device is linked to others already. Remove it there first.',
       });
     const { by, name, person, trust, ...credentials } = await requestDeviceLink(this.#port, link, showCode);
-    // Before this device is one of ours on disk, so that it never runs an app without them.
+    // Save blocks and configs before this device is linked on disk, so that it never runs an app without them.
     await this.trust.reconciled(trust);
-    // Backups from before go on working in their groups, so they have to stay in the list.
+    // Backups from before the link go on working in their groups, so they have to stay in the list.
     const backups = this.myDevices?.is(credentials) === false ? this.myDevices.revocation.backupEntries : {};
     await (this.myDevices?.is(credentials) === true && isKnown ? this.myDevices.close() : this.myDevices?.wipe());
-    // Before friends see this device.
+    // Take the user's name before friends see this device.
     await this.#port.rename(name);
     await this.#port.agree(name);
     await this.#port.pals.meet(by);
@@ -137,12 +137,12 @@ export class DeviceLinking {
     if (myDevices.inside.includes(this.#port.our)) await myDevices.revocation.adopt(backups);
   }
 
-  /** The group of our devices. Concurrent callers get the same one. */
+  /** Opens the device group, or creates it. Concurrent callers get the same one. */
   begin(): Promise<MyDevices> {
     return (this.#beginning ??= this.#beginNow().finally(() => (this.#beginning = undefined)));
   }
 
-  /** If there is none, or a thief has removed us from it, we begin a new one. */
+  /** Creates a device group if there is none, or if this device was removed from it, as by a thief. */
   async #beginNow(): Promise<MyDevices> {
     const { our, newSecret } = this.#port;
     if (this.myDevices?.inside.includes(our) === true) return this.myDevices;

@@ -1,11 +1,14 @@
-/** The map of our devices, with what we have just written. docs/protocol/devices.md lists its keys. */
+/**
+ * The device map: the key-value map that a user's devices replicate, overlaid with this device's pending writes.
+ * docs/protocol/devices.md lists its keys.
+ */
 import type { DeviceGroup } from '../api/group-internals.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { BackupGrants } from './backup/backup.ts';
 
-/** How the keys of the map begin. */
+/** The key of the user's name. The constants below are prefixes of keys. */
 export const NAME = 'name';
 export const GROUP = 'group/';
 /** Groups of protocol v3 and above. Under {@link GROUP}, release 9ff840f would run them as v2. */
@@ -13,34 +16,37 @@ export const NEWER_GROUP = 'newer-group/';
 /** For each device: the newest group protocol version that it speaks. Release 9ff840f writes none, and speaks v2. */
 export const SPEAKS = 'speaks/';
 export const PAL = 'pal/';
-/** Tombstones, which outvote a concurrent write under {@link PAL}: our user took a label off, or with '' the friend. */
+/**
+ * Tombstones, which outvote a concurrent write under {@link PAL}: the user took a label off or, with the label '',
+ * dropped the friend.
+ */
 export const ENDED = 'ended/';
 export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
-/** For a friend's device that was added without our user: the one whose friendship and labels it inherited. */
+/** For a friend's device that was added automatically: the device whose friendship and labels it inherited. */
 export const VIA = 'via/';
 export const DEVICE = 'device/';
 /**
- * Follows a device's name under {@link DEVICE} while another device is too old for one of our groups. The list of
- * devices is the only place where release 9ff840f shows a text of ours without joining a group.
+ * Follows a device's name under {@link DEVICE} while another device is too old for one of the user's groups. The list
+ * of devices is the only place where release 9ff840f shows a text from this release without joining a group.
  */
 export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
-/** For each device that obeys shared trust settings, as release 9ff840f does not: the devices that it knows. */
+/** For each device that obeys shared blocks and configs, which release 9ff840f does not: the devices that it knows. */
 export const FOLLOWS = 'follows/';
-/** What a device has signed for its last backup. */
+/** For each device: the ids of the grants that it signed for its last backup, by group id. */
 export const BACKUP = 'backup/';
-/** Each backup, by the id of its grant among our devices. */
+/** Each backup, by the id of its grant in the device group. */
 export const BACKUPS = 'backups/';
 /** Each device's read marks, receipts and mutes of each group. */
 export const STATE = 'state/';
 export const stateKey = (group: string, device: PeerId | ''): string => `${STATE}${group}/${device}`;
-/** Where this device alone saves what it has {@link DeviceMap.agreed} to. */
+/** The prefix of values that this device saves locally for {@link DeviceMap.agreed}. They are not replicated. */
 const AGREED = 'agreed/';
 export const leftKey = (group: string, device: PeerId): string => `left/${group}/${device}`;
 
 export class DeviceMap {
   readonly #group: DeviceGroup;
   #map: ReadonlyMap<string, unknown> = new Map();
-  /** What we wrote, and is not in the map yet. */
+  /** This device's writes that the replicated map does not show yet. */
   readonly #pending = new Map<string, unknown>();
 
   constructor(group: DeviceGroup) {
@@ -61,35 +67,38 @@ export class DeviceMap {
     return typeof name === 'string' ? name.replace(UPDATE_NOTICE, '') : undefined;
   }
 
-  /** Whether a device of ours runs release 9ff840f: it has named itself, but does not say what it follows. */
+  /** Whether a device of the user runs release 9ff840f: it has named itself, but has no entry under {@link FOLLOWS}. */
   isOutdated(device: PeerId): boolean {
     return this.get(DEVICE + device) !== undefined && this.get(FOLLOWS + device) === undefined;
   }
 
-  /** Whether all our devices can know it. */
+  /** Whether the key is in the replicated map, so that the user's other devices can know it. */
   isPublished(key: string): boolean {
     return this.#map.has(key);
   }
 
-  /** By the rest of their keys. */
+  /** The entries under a prefix, by the rest of their keys. */
   all<T>(prefix: string): ReadonlyMap<string, T> {
     const keys = [...this.#map.keys(), ...this.#pending.keys()].filter((key) => key.startsWith(prefix));
     const found = [...new Set(keys)].map((key) => [key.slice(prefix.length), this.get(key) as T] as const);
     return new Map(found.filter(([, value]) => value !== undefined));
   }
 
-  /** What a device of ours took over from the map, or wrote there, under these keys. */
+  /** The values under a prefix as of this device's last reconciliation with the map: the base of a three-way merge. */
   agreed<T>(prefix: string): ReadonlyMap<string, T> {
     const saved = Object.entries(this.#group.saved(AGREED + prefix));
     return new Map(saved.map(([key, value]) => [key.slice(AGREED.length + prefix.length), value as T]));
   }
 
-  /** What these devices have signed in a group for their last backups, which go on working when they are lost. */
+  /** The ids of the grants that these devices signed in a group for their last backups, which outlive the devices. */
   backupGrantsOf(devices: readonly PeerId[], group: string): readonly string[] {
     return devices.flatMap((device) => (this.get(BACKUP + device) as BackupGrants | undefined)?.[group] ?? []);
   }
 
-  /** @param agreed see {@link agreed} */
+  /**
+   * Writes the values that differ from the map. `null` deletes one.
+   * @param agreed saved locally in the same commit: see {@link agreed}
+   */
   async write(
     values: Readonly<Record<string, unknown>>,
     agreed: Readonly<Record<string, unknown>> = {},
@@ -100,7 +109,8 @@ export class DeviceMap {
     for (const [key, value] of all) this.#pending.set(key, value);
     try {
       await this.#group.command((core) => {
-        // A refused event with changes restarts the core, whose news would bring the same write again at once.
+        // Save only on success: a refused event with changes restarts the core, whose updates would repeat this write
+        // at once.
         if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {
@@ -109,7 +119,7 @@ export class DeviceMap {
   }
 }
 
-/** The same for equal values, also if their fields are in another order. */
+/** Compares two values by their canonical CBOR, so the order of fields does not matter. */
 export function isEqual(one: unknown, other: unknown): boolean {
   return shortHash(encodePayload(one, Infinity)) === shortHash(encodePayload(other, Infinity));
 }

@@ -1,6 +1,7 @@
 /**
- * A friend's `me.remove` covers the groups that the friend's other devices are in. In any other group, such as one
- * that the lost device joined after the last backup, only the other members can end its access.
+ * Removes a friend's lost devices from groups. The friend's `me.remove` covers the groups that their other devices are
+ * in. In any other group, such as one that the lost device joined after the last backup, only the other members can end
+ * its access.
  */
 import { idOfGroup } from '../keys/credentials.ts';
 import type { Directory } from '../invites/directory.ts';
@@ -8,12 +9,12 @@ import type { RunningGroups } from '../lifecycle/running-groups.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** A friend's word that devices are lost. */
+/** A friend's report that devices are lost. */
 export interface DeviceLoss {
   readonly lost: readonly PeerId[];
   /** The friend's other devices. */
   readonly inside: readonly PeerId[];
-  /** The groups in which those do the removing, each as {@link groupTag}. */
+  /** The groups in which the friend's other devices remove the lost ones, each as a {@link groupTag}. */
   readonly covered: readonly string[];
 }
 
@@ -23,14 +24,16 @@ interface LossPort {
   readonly running: RunningGroups;
 }
 
-/** Names a group to one friend, who recognises it only as a member. Two friends cannot compare their lists. */
+/**
+ * A hash that names a group to one friend, who recognises it only as a member. Two friends cannot compare their lists.
+ */
 export function groupTag(friend: PeerId, group: string): string {
   return shortHash(new TextEncoder().encode(`hearsay/2 covered group\0${friend}${group}`)).slice(0, 12);
 }
 
-/** Removes the lost devices where the friend cannot. Without the right to, it raises the event `lost-device`. */
+/** Removes the lost devices where the friend cannot. Without the authority, it raises the event `lost-device`. */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
-  // Elsewhere our removal would also end the backup by which the friend is about to return.
+  // In a covered group, a removal by this device would also end the backup by which the friend is about to return.
   const uncovered = [...port.directory.groups].filter(
     ([, saved]) => !loss.covered.includes(groupTag(port.our, idOfGroup(saved))),
   );
@@ -42,7 +45,7 @@ async function removeFrom(name: string, { our, running }: LossPort, { lost, insi
   const departures = await group.departures();
   const { members } = group.shell!;
   const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));
-  // A device that has never spoken here may not know of the group.
+  // A device without a profile in the group may not know of the group.
   const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasProfile(device);
   if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) return;
   const { person } = members.members.get(devices[0]!)!;

@@ -1,6 +1,6 @@
 /**
- * The agent `hearsay/me`, which every node runs. A new device of our user knocks here, and friends show which devices
- * are theirs. It also saves what `node.me` has to know at its start.
+ * The agent `hearsay/me`, which every node runs (docs/protocol/devices.md). It receives link requests from the user's
+ * new devices, and device lists from friends. It also saves the values that `node.me` needs at its start.
  */
 import { fact, forget, refuse, save } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect } from '../../base/agent.ts';
@@ -10,39 +10,48 @@ import { decodeName } from '../invites/directory-agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 export const ME = 'hearsay/me';
-/** The mark by which friends show their devices. */
+/** The mark of the poke in which a friend sends its signed device list. */
 export const DEVICES = 'devices';
-/** The mark by which a friend returns statements about our own devices that this one lacks. */
+/** The mark by which a friend returns statements about the user's devices that this device lacks. */
 export const YOUR_DEVICES = 'your-devices';
 const LINK_PATH = '/link';
-/** How long a link for a device works (our choice: long enough to find the phone). */
+/** How long a device link is valid, in ms (our choice: long enough to find the phone). */
 export const LINK_MS: number = 60 * 60 * 1000;
-/** Where we save the devices of a friend. */
+/** The prefix of the keys under which the agent saves each friend's devices. */
 export const FRIEND = 'friend/';
 
-/** Where we save the registers of src/groups/devices/my-trust.ts, and those of an app's config. */
+/**
+ * The prefixes of the keys of the registers of src/groups/devices/my-trust.ts: of all, and of those for app configs.
+ */
 export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
-/** Saved by a restore, until the other devices have had their chance to bring newer trust settings. */
+/**
+ * The key of a flag that a restore sets, until the other devices have had their chance to send newer blocks and
+ * configs.
+ */
 export const IS_RESTORED = 'restored';
-/** Where the credentials of the group of our devices are saved. */
+/** The key of the saved credentials of the device group. */
 export const OUR_GROUP = 'group';
 
-/** Where a new device gets its {@link DeviceLinkAnswer}s. @param token of the link, in hex @param name of the device */
+/**
+ * The path to which a new device subscribes for its {@link DeviceLinkAnswer}s.
+ * @param token the link's token, in hex
+ * @param name the device's name
+ */
 export function linkPath(token: string, device: PeerId, name: string): string {
   return `${LINK_PATH}/${token}/${device}/${encodeURIComponent(name)}/${NEWEST_PROTOCOL}`;
 }
 
-/** What a device that knocked gets to know. */
+/** An answer to a device that asks to be linked. */
 export type DeviceLinkAnswer =
-  /** Our user is asked, and sees the same digits. */
+  /** The user is being asked, and sees the same digits on both devices. */
   | { readonly type: 'code'; readonly code: string }
   | { readonly type: 'no' }
-  /** It is in. See `Welcome`. */
+  /** The device is admitted. `welcome` is a `DeviceWelcome`. */
   | { readonly type: 'welcome'; readonly welcome: unknown };
 
 export interface DeviceLinkRequest {
-  /** Where the device hears us. */
+  /** The path on which the device gets the answers. */
   readonly path: string;
   readonly token: string;
   readonly device: PeerId;
@@ -52,11 +61,17 @@ export interface DeviceLinkRequest {
 }
 
 export interface MeAgentPort {
-  /** @returns `undefined` if the link is of no use */
+  /**
+   * A device asks to be linked.
+   * @returns `undefined` if the link is unknown, used or expired
+   */
   onLinkRequest(request: DeviceLinkRequest): DeviceLinkAnswer | undefined;
-  /** A peer shows its devices. @returns what to save, or `undefined` if it is no friend */
+  /**
+   * A peer sends its signed device list.
+   * @returns the effects that save it, or `undefined` if it is not accepted
+   */
   onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
-  /** A peer has statements about our devices that this one did not show. */
+  /** A peer returns statements about the user's devices that this device's list lacked. */
   onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
 }
 
@@ -74,7 +89,7 @@ export function meAgent(port: MeAgentPort): Agent {
       try {
         return (await port.onDeviceList(bowl.src, data, bowl.saved)) ?? refuse('forbidden');
       } catch (error) {
-        // The friend shows them again at the next link.
+        // The friend sends the list again on its next connection.
         if ((error as HearsayError).code === 'HEARSAY_OVERLOADED') return refuse('full');
         throw error;
       }

@@ -1,4 +1,6 @@
-/** `node.me`. It loads the rest only if there is another device, or a link for one. */
+/**
+ * Implements `node.me`. It loads the code for several devices only once there is another device, a link or a backup.
+ */
 import { deviceName } from '#platform';
 import { BehaviorSubject, concat, defer, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -29,10 +31,10 @@ const loadFriends = /* @__PURE__ */ lazily(async () => ({
   ...(await import('./lost-devices-of-friends.ts')),
 }));
 
-/** What `node.me` needs besides the parts that all groups need. */
+/** The dependencies of `node.me` beyond those that all groups have. */
 export interface MePort
   extends DevicePort, Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'place' | 'rename'> {
-  /** The peers with a link now. */
+  /** The peers that are connected now. */
   linked(): readonly PeerId[];
   readonly events$: Observable<NodeEvent>;
 }
@@ -49,10 +51,10 @@ const PUBLIC_MEMBERS: Readonly<Record<keyof Me, true>> = {
   revoke: true,
 };
 
-/** Where our user's name is saved, as all devices know it. */
+/** The key of the user's name as of the last reconciliation with the other devices. */
 const NAME = 'name';
 
-/** A refused call must not create the group of our devices. */
+/** The error for a call that needs a device group when there is none. A refused call must not create one. */
 function noneYet(code: ErrorCode, what: string, id: string): HearsayError {
   return new HearsayError(code, { field: 'id', message: `You have no ${what} with this id.`, value: id });
 }
@@ -63,9 +65,9 @@ export class MeHandle implements Me {
   readonly devices$: Observable<readonly Device[]>;
   #app!: RunningAgent;
   #linking: DeviceLinking | undefined;
-  /** The devices of each friend who has several, by each of them. */
+  /** The device list of each friend who has sent one, under the id of each device in it. */
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
-  /** Set while a starting device may lack a block or a config that another one has. Never rejects. */
+  /** Pending while a starting device may lack a block or a config that another one has. Never rejects. */
   learnsTrust: Promise<void> | undefined;
 
   constructor(groups: GroupsPort, { linked, events$, ...more }: MePort) {
@@ -74,7 +76,7 @@ export class MeHandle implements Me {
     this.#port = {
       ...groups,
       ...more,
-      // It may change.
+      // A getter, since the name may change.
       get name() {
         return groups.name;
       },
@@ -87,7 +89,7 @@ export class MeHandle implements Me {
     this.devices$ = this.#devices$.asObservable();
   }
 
-  /** What an app sees. */
+  /** The object that the app sees as `node.me`. */
   get facade(): Me {
     return facadeOf<Me>(this, PUBLIC_MEMBERS);
   }
@@ -160,34 +162,34 @@ export class MeHandle implements Me {
     return (await this.#linking!.begin()).revocation.revoke(id);
   }
 
-  /** Makes this a device of the person who made the link. The link that did so before changes nothing. */
+  /** Makes this a device of the person who made the link. A second call with the same link changes nothing. */
   async join(link: string, showCode: (code: string) => void = () => undefined): Promise<void> {
     await (await this.#load()).join(link, showCode);
   }
 
-  /** Our user has another name, which the other devices take, too. */
+  /** Call it after the user's name has changed. It publishes the name to the other devices. */
   async renamed(): Promise<void> {
     await this.#myDevices?.reconciled();
   }
 
-  /** All devices of the friend who has this one, as that friend signed it. */
+  /** All devices of the friend who has this device, according to the friend's signed list. */
   devicesOf(peer: PeerId): readonly PeerId[] {
     return this.#friends.get(peer)?.inside ?? [peer];
   }
 
-  /** The devices of a friend whose id is that of a first device which the friend has removed. */
+  /** The remaining devices of a friend who has removed their first device, whose id still names the person. */
   heirsOf(person: PeerId): readonly PeerId[] {
     if (this.#friends.has(person)) return [];
     return [...this.#friends.values()].find(({ creator }) => creator === person)?.inside ?? [];
   }
 
-  /** See `Trust.personOf`. */
+  /** The id of the person who has this device, if it is the user or a friend with a signed device list. */
   personOf(peer: PeerId): PeerId | undefined {
     if (peer !== this.#port.our && !this.isOurs(peer)) return this.#friends.get(peer)?.creator;
     return (this.#app.peek(OUR_GROUP) as SavedGroup | undefined)?.creator ?? peer;
   }
 
-  /** Our user has changed a block, or the config of that app. */
+  /** Call it after the user has changed a block, or the config of the app with that name. */
   trustChanged(what?: BlockChange | string): void {
     this.#linking?.trust.changed(what);
   }
@@ -200,7 +202,7 @@ export class MeHandle implements Me {
     return this.#myDevices?.inside.includes(peer) === true;
   }
 
-  /** Before the node closes. */
+  /** Call it before the node closes. */
   async close(): Promise<void> {
     this.#devices$.complete();
     this.#linking?.trust.close();
@@ -227,7 +229,7 @@ export class MeHandle implements Me {
   #changed(): void {
     this.trustChanged();
     const devices = this.#myDevices?.devices ?? [];
-    // One that was removed only knows itself.
+    // A device that was removed lists only itself.
     if (devices.some(({ isThis }) => isThis)) this.#devices$.next(devices);
     else if (this.#myDevices !== undefined) this.#devices$.next(this.devices.filter(({ isThis }) => isThis));
   }

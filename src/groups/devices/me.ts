@@ -1,4 +1,4 @@
-/** The types of `node.me`. */
+/** The public types of `node.me`: one person's devices and backups. */
 import type { Observable } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
 import type { Backup } from './backup/backup.ts';
@@ -6,7 +6,7 @@ import type { Backup } from './backup/backup.ts';
 /** One of your devices. */
 export interface Device {
   readonly id: PeerId;
-  /** What it is called among your devices, such as `Chrome on Android`. */
+  /** The device's name among your devices, such as `Chrome on Android`. */
   readonly name: string;
   readonly isThis: boolean;
   readonly online: boolean;
@@ -22,9 +22,12 @@ export interface Newcomer {
 /** A group in which `remove` or `revoke` could not end the access. Tell your user of each. */
 export interface StillThere {
   readonly group: string;
-  /** The names of the other members, as far as this device knows them. They go on giving it what people write. */
+  /**
+   * The names of the other members, as far as this device knows them. They go on sending messages to the device or
+   * backup.
+   */
   readonly friends: readonly string[];
-  /** The devices that are still in. Empty for a backup that nobody has restored. */
+  /** The devices that are still in the group. Empty for a backup that nobody has restored. */
   readonly devices: readonly PeerId[];
   /**
    * - `old-rules`: group protocol v1 does not allow it. Once you call `group.upgrade()`, a lost device is out.
@@ -38,9 +41,9 @@ export interface StillThere {
 /** A backup that can still make a device of yours. */
 export interface SavedBackup {
   readonly id: string;
-  /** The name of the device that made it, if this one knows. */
+  /** The name of the device that made the backup, if this device knows it. */
   readonly device: string | undefined;
-  /** When it was made, in ms since 1970, if this device knows. */
+  /** When the backup was made, in ms since 1970, if this device knows. */
   readonly atMs: number | undefined;
 }
 
@@ -51,7 +54,7 @@ export interface SavedBackup {
  * const phone = await createNode({ dir, link, showCode: (code) => show(code) });
  */
 export interface Me {
-  /** This device first. */
+  /** Your devices, with this one first. */
   readonly devices: readonly Device[];
   /** Emits {@link devices} now, and a new array after each change. */
   readonly devices$: Observable<readonly Device[]>;
@@ -69,22 +72,21 @@ export interface Me {
   link(options: { readonly confirm: (newcomer: Newcomer) => boolean | Promise<boolean> }): Promise<string>;
   /**
    * Removes a lost device from all your groups, which get new keys, and from your friends. It keeps what it has, and
-   * gets nothing new. Any device of yours can do that, whichever was there first.
-   * The backup that it began with ends, too, and so do devices that it added to a group and that {@link devices} lacks.
-   * @param options.now Removes it although members of some group are offline. What it did there since this device
-   *   last heard of it may go with it: messages, and friends whom it let in.
+   * gets nothing new. Any device of yours can do that, whichever was there first. The backup that it began with ends,
+   * too, and so do devices that it added to a group and that {@link devices} lacks.
+   * @param options.now Removes it although members of some group are offline. Its actions there that this device has
+   *   not received may go with it: messages, and friends whom it let in.
    * @returns each group in which it is still a member. Only an empty list means success
-   * @throws HearsayError `HEARSAY_UNREACHABLE` with the names of such groups, `HEARSAY_NOT_A_MEMBER` if it is no
-   *   device of yours
+   * @throws HearsayError `HEARSAY_UNREACHABLE` with the names of such groups, `HEARSAY_NOT_A_MEMBER` if it is no device
+   *   of yours
    */
   remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]>;
   /**
    * All that this device has of your groups, friends and apps, as the bytes of a file, and the six words that open it.
    * `createNode({ dir, backup: { data, words } })` makes a new device of yours from them, also if no other one is left,
-   * and with nobody online. Whoever has both is you, so keep them apart. If you lose the device and remove it, its last
-   * backup goes on working.
-   * It holds up to 64 MiB of your own files, and `leftOut` lists the rest of them. It holds no files of others.
-   * Saving a backup ends no other one: see {@link revoke}.
+   * and with nobody online. Anybody who has both can act as you, so keep them apart. If you lose the device and remove
+   * it, its last backup goes on working. It holds up to 64 MiB of your own files, and `leftOut` lists the rest of them.
+   * It holds no files of others. Saving a backup ends no other one: see {@link revoke}.
    * @example
    * const { data, words } = await node.me.backup();
    * await writeFile('ann.hearsay', data, { mode: 0o600 });
@@ -102,9 +104,8 @@ export interface Me {
    */
   revoke(id: string): Promise<readonly StillThere[]>;
   /**
-   * When this device last made a backup that still works, in ms since 1970. `undefined` if there is none: then all that
-   * it has is at risk
-   * if it is your only one.
+   * When this device last made a backup that still works, in ms since 1970. `undefined` if there is none: if this is
+   * your only device, all its data are then at risk.
    */
   readonly backedUpMs: number | undefined;
 }

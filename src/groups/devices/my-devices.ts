@@ -1,7 +1,7 @@
 /**
- * All devices of our user. They are a group that no app sees, and its map says which groups and friends we have. Every
- * device does what the map says, and writes there what its user does. So whatever one of them joins, the others join,
- * too, and who is in this group is in all others.
+ * The device group: a hidden group of all the user's devices, whose map lists the user's groups and friends
+ * (docs/protocol/devices.md). Each device runs a reconciliation loop: it applies the map locally, and writes its user's
+ * actions there. So all devices join what one of them joins, and a member of this group is admitted to all others.
  */
 import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
@@ -34,24 +34,24 @@ export interface MyDevicesPort extends RunningPort, MyFriendsPort {
   readonly deviceName: string;
   readonly directory: Directory;
   readonly running: RunningGroups;
-  /** What our user was called when our devices last agreed. */
+  /** The user's name as of the last reconciliation with the device map. */
   readonly agreedName: () => string | undefined;
   agree(name: string): Promise<void>;
   rename(name: string): Promise<void>;
-  /** Peers with a link: those that have one now, and then each new one. */
+  /** Emits the peers that are connected now, and then each peer that connects. */
   readonly linked$: Observable<PeerId>;
 }
 
-/** Everything in the map is in RAM, and there are no messages. */
+/** The device group has no messages: its data are in the map, which is held in memory. */
 const RETENTION = { messages: 1, bytes: 1_024 };
 /**
- * One device is enough to let another one into a group, or to remove it. The next one waits for so long, in ms (our
- * choice: longer than a statement takes).
+ * One device is enough to admit another one to a group. If it does not, the next device takes over after this time, in
+ * ms (our choice: longer than a statement takes to arrive).
  */
 const TAKEOVER_DELAY_MS = 2_000;
 /** The longest pause before a failed step is tried again, in ms (our choice). */
 const MAX_PAUSE_MS = 300_000;
-/** How long a new device waits for everything, in ms: as long as somebody who joins a group. */
+/** How long a new device waits for the map and for each group, in ms: as long as a newcomer to a group. */
 const HISTORY_MS = 5_000;
 
 const short = (device: PeerId): string => device.slice(0, 8);
@@ -71,12 +71,13 @@ export class MyDevices implements OwnDevices {
   #reconciling: Promise<void> = Promise.resolve();
   #isDue = false;
   #isNew: boolean;
-  /** How often we have waited for another device to do its work. */
+  /** The reconciliations in a row that have failed, or waited for another device. */
   #retries = 0;
   #cancelWait: () => void = () => undefined;
 
   /**
-   * @param changed called when the devices may be others
+   * Opens the device group.
+   * @param changed called when the list of devices may have changed
    * @param isNew this device has yet to learn which groups there are. Call {@link joined}
    */
   static async open(port: MyDevicesPort, group: SavedGroup, changed: () => void, isNew: boolean): Promise<MyDevices> {
@@ -148,19 +149,18 @@ export class MyDevices implements OwnDevices {
     this.#reconcileSoon();
   }
 
-  /** The devices that are in. */
+  /** The user's current devices. */
   get inside(): readonly PeerId[] {
     return this.#known.flatMap(({ inside }) => inside);
   }
 
-  /** The map that our devices share. */
   get map(): DeviceMap {
     return this.#map;
   }
 
   /**
-   * For a restored device: resolves once the map has an entry that another device wrote after it heard of this one, or
-   * after a while. Being caught up says less, since nobody offers the map to a device that they do not know yet.
+   * For a restored device: resolves once the map has an entry that another device wrote after it learnt of this one, or
+   * after a timeout. Being caught up proves less, since no device offers the map to one that it does not know yet.
    */
   async answered(): Promise<void> {
     const { our, clock } = this.#port;
@@ -176,14 +176,17 @@ export class MyDevices implements OwnDevices {
     await firstValueFrom(race(answers$, after(clock, HISTORY_MS)));
   }
 
-  /** A friend has statements about our devices that this one lacks. Only a friend may make us verify signatures. */
+  /**
+   * Merges statements about the user's devices that a friend returns. Only a friend may make this node verify
+   * signatures.
+   */
   async onMissingStatements(peer: PeerId, data: unknown): Promise<void> {
     if (!this.#port.pals.targets().includes(peer)) return;
     const statements = returnedStatements(this.#group, data);
     await this.#handle.command((core) => core.bring(statements, []));
   }
 
-  /** Also those that are out. */
+  /** The user's devices, including those that were removed. */
   get all(): readonly PeerId[] {
     return [...this.#known.flatMap(({ devices }) => devices), ...this.#handle.shell!.members.uncounted];
   }
@@ -201,7 +204,7 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * Makes a device one of ours. It is in all groups before it hears of them, so it gets everything at once.
+   * Links a new device. It is admitted to all groups before it learns of them, so it gets everything at once.
    * @param speaks the newest group protocol version of the device. It stays out of newer groups
    */
   async admit(device: PeerId, speaks: number): Promise<DeviceWelcome> {
@@ -212,12 +215,12 @@ export class MyDevices implements OwnDevices {
     await Promise.all(
       groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell!, speaks) ? [device] : [])),
     );
-    // The new device finds our read marks in the map.
+    // Reconcile first, so that the new device finds the user's read marks in the map.
     await this.reconciled();
     return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
   }
 
-  /** For a new device: resolves once everything is here, or after a while. */
+  /** For a new device: resolves once it has the map and all groups, or after a timeout for each. */
   async joined(): Promise<void> {
     await this.#handle.joined(HISTORY_MS);
     this.#isNew = false;
@@ -226,12 +229,12 @@ export class MyDevices implements OwnDevices {
     await Promise.all(groups.map(async ({ handle }) => handle?.joined(HISTORY_MS)));
   }
 
-  /** Whether this is the group of devices that has these credentials. */
+  /** Whether these are the credentials of this device group. */
   is(group: GroupCredentials): boolean {
     return idOfGroup(group) === idOfGroup(this.#group);
   }
 
-  /** Our user leaves a group with these devices. The note keeps them from joining again, and the others hide it. */
+  /** Records that the user leaves a group with these devices. So they do not join it again, and the others hide it. */
   async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
     const group = this.#port.directory.groups.get(name);
     if (group === undefined || !this.inside.includes(this.#port.our)) return;
@@ -239,7 +242,7 @@ export class MyDevices implements OwnDevices {
     await this.#map.write(Object.fromEntries(keys.map((key) => [key, true])));
   }
 
-  /** This device gives a private group up for another one. It returns if the group turns out to be shared. */
+  /** Records that this device replaces a private group with another. It rejoins if the group turns out to be shared. */
   async merges(name: string): Promise<void> {
     const { our, directory } = this.#port;
     const group = directory.groups.get(name);
@@ -261,13 +264,13 @@ export class MyDevices implements OwnDevices {
     return stillThere;
   }
 
-  /** Resolves once this device does what the map says. */
+  /** Starts a reconciliation with the device map, and resolves once it has run. */
   reconciled(): Promise<void> {
     this.#reconcileSoon();
     return this.#reconciling;
   }
 
-  /** Ends everything here. The group stays on disk. */
+  /** Stops the device group and the reconciliation. The group stays on disk. */
   async close(): Promise<void> {
     this.#subscriptions.unsubscribe();
     this.#friends.close();
@@ -302,7 +305,10 @@ export class MyDevices implements OwnDevices {
     });
   }
 
-  /** Each device gets its turn. After that the cause is a failure, such as a full disk, and the pause doubles. */
+  /**
+   * The delay before a retry. It is constant until each device has had its turn, and then doubles: the cause must be a
+   * failure, such as a full disk.
+   */
   get #pauseMs(): number {
     return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);
   }
@@ -312,7 +318,10 @@ export class MyDevices implements OwnDevices {
     this.#reconcileSoon();
   }
 
-  /** @returns `false` if something has failed, or waits for another device */
+  /**
+   * One pass of the reconciliation.
+   * @returns `false` if something has failed, or waits for another device
+   */
   async #reconcile(): Promise<boolean> {
     const { our, deviceName } = this.#port;
     if (this.#isNew || !this.inside.includes(our) || this.#subscriptions.closed) return true;
@@ -328,7 +337,10 @@ export class MyDevices implements OwnDevices {
     return (await this.#groups.reconcile(this.#retries)) && friends.status === 'fulfilled';
   }
 
-  /** Whichever device changed the name since they agreed has the new one. */
+  /**
+   * Merges the user's name three ways: the side that changed it since the last reconciliation wins. If both did, this
+   * device wins.
+   */
   async #reconcileName(): Promise<void> {
     const { agreedName, agree, rename } = this.#port;
     const [ours, noted, before] = [this.#port.name, this.#map.get(NAME), agreedName()];

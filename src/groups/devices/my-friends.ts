@@ -1,4 +1,4 @@
-/** Makes the friends of all our devices the same, and shows them which devices are ours. */
+/** Reconciles the user's friends and their labels with the device map, and sends friends the signed device list. */
 import type { Subscription } from 'rxjs';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -19,24 +19,24 @@ export interface MyFriendsPort {
   readonly our: PeerId;
   readonly pals: PalsHandle;
   readonly peers: RemoteAgents;
-  /** The agent `hearsay/me` on the wire. */
+  /** The wire name of the agent `hearsay/me`. */
   readonly place: string;
 }
 
-/** Our devices. */
+/** A snapshot of the device group. `inside` has the user's current devices. */
 export interface OwnDeviceState {
   readonly inside: readonly PeerId[];
-  /** Also those that are out. */
+  /** The user's devices, including those that were removed. */
   readonly all: readonly PeerId[];
-  /** Ids of the groups that one of them is in. */
+  /** The ids of the groups that any of the user's devices is in. */
   groups(): readonly string[];
-  /** What friends get to see. */
+  /** The signed device list for friends. */
   deviceList(): SignedDeviceList;
-  /** `false` while `shown` has a removal that is still being written, and `inside` does not reflect it yet. */
+  /** `false` while the device list has a removal that is still being written, and `inside` does not reflect it yet. */
   readonly isCurrent: boolean;
 }
 
-/** Our user's labels for a friend. */
+/** The user's labels for a friend. */
 type Labels = readonly string[];
 
 /** Values for the map, and for {@link DeviceMap.agreed}. */
@@ -45,21 +45,21 @@ interface Writes {
   readonly agreed: Record<string, Labels | undefined>;
 }
 
-/** Where this device alone saves that a friend was dropped, while the map has no room for that. */
+/** The prefix under which this device records locally that a friend was dropped, while the map has no room for that. */
 const DROPPED = 'dropped/';
-/** Links that we remember: as many as a node has (our choice). */
+/** The most connected peers to remember: as many as a node has links (our choice). */
 const MAX_LINKS = 256;
 
 export class MyFriends {
   readonly #port: MyFriendsPort;
   readonly #map: DeviceMap;
   readonly #ours: () => OwnDeviceState;
-  /** Peers that may have a link. */
+  /** Peers that have connected, and may still be connected. */
   readonly #links = new Set<PeerId>();
-  /** The last list of our devices that each friend got, and whether the friend took it. */
+  /** The hash of the last device list that each friend was sent, and whether the friend accepted it. */
   readonly #sentLists = new Map<PeerId, { readonly hash: string; isTaken: boolean }>();
   #changes: Subscription | undefined;
-  /** Our devices at the latest {@link reconcile}. */
+  /** The user's devices at the latest {@link reconcile}. */
   #inside: readonly PeerId[] = [];
 
   constructor(port: MyFriendsPort, map: DeviceMap, ours: () => OwnDeviceState) {
@@ -69,7 +69,7 @@ export class MyFriends {
   }
 
   linked(peer: PeerId): void {
-    // Perhaps the friend has updated, or added us.
+    // Send a refused list again: the friend may have updated, or added this node.
     if (this.#sentLists.get(peer)?.isTaken !== true) this.#sentLists.delete(peer);
     this.#links.delete(peer);
     this.#links.add(peer);
@@ -77,7 +77,7 @@ export class MyFriends {
     if (this.#changes !== undefined) this.#sendDeviceList(peer);
   }
 
-  /** Adds, drops and labels friends as the map says, and writes there what our user has done here. */
+  /** Adds, drops and labels friends as the map says, and writes the user's local changes there. */
   async reconcile(): Promise<void> {
     const { our, pals } = this.#port;
     const { inside, all } = this.#ours();
@@ -95,7 +95,7 @@ export class MyFriends {
       friends.delete(pal);
       Object.assign(writes.entries, parted(pal as PeerId, cause).entries);
     }
-    // Somebody for whom there is no room does not hold up the others.
+    // A friend for whom there is no room must not hold up the others.
     await Promise.allSettled([
       ...devices.map((device) => (inside.includes(device) ? pals.meet(device) : PalsHandle.drop(pals, device))),
       ...Array.from(friends, (pal) => {
@@ -104,14 +104,15 @@ export class MyFriends {
       }),
     ]);
     await this.#map.write(writes.entries, writes.agreed);
-    // Only now, or we would tell the others to add a friend whom we still had to drop.
+    // Follow changes only now, or this device would tell the others to add a friend whom it still had to drop.
     this.#changes ??= this.#follow();
     for (const peer of this.#links) this.#sendDeviceList(peer);
   }
 
   /**
-   * @param ours the labels here; `undefined` for somebody who is no friend here
-   * @param agreed the labels when this device last agreed with the map
+   * Merges one friend's labels three ways.
+   * @param ours the local labels. `undefined` for a peer who is no friend here
+   * @param agreed the labels at the last reconciliation
    */
   async #reconcileFriend(pal: PeerId, ours: Labels | undefined, agreed: Labels, writes: Writes): Promise<void> {
     const noted = this.#map.get(PAL + pal) as Labels | false | undefined;
@@ -127,7 +128,7 @@ export class MyFriends {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // Only those that are here now: one that arrives while this waits for the disk has not been overruled.
+    // Clear only the tombstones that are here now: one that arrives while this waits for the disk is not overruled.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -140,8 +141,8 @@ export class MyFriends {
   }
 
   /**
-   * The devices whose tombstones apply to this one. Its own do not while a device of ours runs release 9ff840f, which
-   * cannot clear one, and so could never add that friend or label again.
+   * The devices whose tombstones apply to this friend's device. Its own do not while a device of the user runs release
+   * 9ff840f, which cannot clear one, and so could never add that friend or label again.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -149,7 +150,10 @@ export class MyFriends {
     return [...(this.#inside.some(isOutdated) ? [] : [pal]), ...(via === undefined ? [] : [via])];
   }
 
-  /** @param before `undefined` for somebody who is no friend yet */
+  /**
+   * Sets a friend's labels locally.
+   * @param before `undefined` for a peer who is no friend yet
+   */
   async #label(pal: PeerId, before: Labels | undefined, next: Labels): Promise<void> {
     const { pals } = this.#port;
     const [added, gone] = [without(next, before ?? []), without(before ?? [], next)];
@@ -180,7 +184,7 @@ export class MyFriends {
         if (isFriend === (type === 'meet')) return;
         const { entries, agreed } =
           type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
-        // `settle` notes a new friend anyway, but would take a dropped one for news from another device.
+        // `reconcile` records a new friend anyway, but would take a dropped one for an addition by another device.
         const forLater = type === 'part' ? { [DROPPED + peer]: cause === undefined ? [] : [cause] } : {};
         this.#map
           .write(entries, agreed)
@@ -192,16 +196,16 @@ export class MyFriends {
     });
   }
 
-  /** Tells a friend which devices are ours, unless it knows. Older versions refuse it. */
+  /** Sends a friend the signed device list, unless it has this one. Releases without `hearsay/me` refuse it. */
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, place } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
-    // A friend acts on a loss only when it first hears of it, so `covered` has to be right by then.
+    // A friend acts on a loss only when it first learns of it, so `covered` has to be right by then.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
-    // A single device may have revoked a backup, which must not become the friend's friend.
+    // A single device sends no list, unless it has revoked a backup, which must not become the friend's friend.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // Only a friend who hears of a lost device needs to know where we remove it ourselves.
+    // A friend needs the covered groups only if a device was lost.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
@@ -213,7 +217,9 @@ export class MyFriends {
   }
 }
 
-/** A device has become a friend here. Only our user's own word clears tombstones of its labels. */
+/**
+ * The writes for a device that has become a friend here. Only the user's own action clears tombstones of its labels.
+ */
 function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): Writes {
   const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
   return {
@@ -222,12 +228,14 @@ function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): 
   };
 }
 
-/** A device is no friend any more. If its owner has lost it, the devices that inherited from it stay. */
+/**
+ * The writes for a device that is no friend any more. If the friend lost it, the devices that inherited from it stay.
+ */
 function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };
 }
 
-/** What the map says, with what our user has changed here since we last agreed. */
+/** A three-way merge: the labels in the map, with the user's local changes since the last reconciliation. */
 function merged(noted: Labels, before: Labels, ours: Labels): Labels {
   const added = without(ours, before);
   return [...without(without(noted, without(before, ours)), added), ...added].sort();

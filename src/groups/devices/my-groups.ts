@@ -1,6 +1,6 @@
 /**
- * Keeps the groups of all our user's devices the same: joins those that another device noted, hides those that one
- * left, lets our devices into each, and shares read marks, receipts and mutes.
+ * Reconciles this device's groups with the device map: joins those that another device listed, hides those that one
+ * left, admits the user's devices to each, and shares read marks, receipts and mutes.
  */
 import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
@@ -31,12 +31,12 @@ export interface MyGroupsPort {
   readonly running: RunningGroups;
 }
 
-/** The group of our devices, as far as other groups depend on it. */
+/** The part of the device group that the other groups depend on. */
 export interface DeviceGroupView {
   readonly members: MembershipLog;
-  /** Our devices that are in, without backup keys. */
+  /** The user's current devices, without backup keys. */
   readonly inside: readonly PeerId[];
-  /** Something calls for another {@link MyGroups.reconcile}. */
+  /** Requests another {@link MyGroups.reconcile}. */
   changed(): void;
 }
 
@@ -50,10 +50,12 @@ export interface OpenedGroup {
 /** How long to wait for the members of a group before merging a private one into it, in ms: as long as a newcomer. */
 const VISIT_MS = 5_000;
 
-/** Set beside {@link leftKey} if the device only gave the group up because it took it for private. */
+/**
+ * The map key that is set beside {@link leftKey} if the device gave the group up only because it took it for private.
+ */
 export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
 
-/** One `settle` can have so many failures in a group. */
+/** The most failures that one reconciliation can report for a group. */
 const MAX_REPORTS = 4;
 
 const FAILURES = {
@@ -65,12 +67,12 @@ export class MyGroups {
   readonly #port: MyGroupsPort;
   readonly #map: DeviceMap;
   readonly #devices: DeviceGroupView;
-  /** Ids of groups that were open since our devices last changed. If the app closes one, it stays closed. */
+  /** Ids of groups that were open since the user's devices last changed. If the app closes one, it stays closed. */
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<DeviceGroup>();
-  /** The latest reasons of each group's events, which `settle` would otherwise repeat. */
+  /** The reasons of each group's latest warnings, which `reconcile` would otherwise repeat. */
   readonly #lastReports = new WeakMap<DeviceGroup, Set<string>>();
-  /** Ids of the groups that were here when we last looked. */
+  /** Ids of the groups that this device had at the last reconciliation. */
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
 
@@ -85,26 +87,26 @@ export class MyGroups {
     return this.#devices.inside.length + this.#out.length > 1;
   }
 
-  /** Devices and backup keys that were ours. */
+  /** Devices and backup keys that are no longer the user's. */
   get #out(): readonly PeerId[] {
     const { members, uncounted } = this.#devices.members;
     return [...[...members.values()].flatMap(({ device, isIn }) => (isIn ? [] : device)), ...uncounted];
   }
 
-  /** Ids of the groups that one of our devices is in, as far as this one knows. */
+  /** Ids of the groups that any of the user's devices is in, as far as this one knows. */
   get ids(): readonly string[] {
     const noted = [...groupEntries(this.#map)].flatMap(([id, group]) => (this.#haveAllLeft(id, group) ? [] : id));
     return [...new Set([...noted, ...this.#here.keys()])];
   }
 
-  /** Noted groups that this device is not in, and that one has not left. */
+  /** The groups in the map that this device is not in, and that `device` may be in. */
   elsewhere(device: PeerId): readonly GroupEntry[] {
     const here = this.#here;
     const all = [...groupEntries(this.#map)];
     return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
   }
 
-  /** Our devices have changed, so every group has to be looked at, also one that the app has closed. */
+  /** Call it when the user's devices have changed. Every group is then checked, also one that the app has closed. */
   devicesChanged(): void {
     this.#wereOpen.clear();
   }
@@ -114,38 +116,38 @@ export class MyGroups {
     const all: OpenedGroup[] = [];
     for (const [id, [name]] of this.#here) {
       const handle = await this.#open(id, name).catch(() => undefined);
-      // It may have been left meanwhile.
+      // The group may have been left meanwhile.
       if (this.#port.directory.groups.has(name)) all.push({ name, id, handle });
     }
     return all;
   }
 
-  /** Lets devices into a group. Whoever calls this has the user's word, so they may have been removed before. */
+  /** Admits devices to a group at the user's request, so also devices that were removed before. */
   async admitTo(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
-    // If a device is still missing, the next `settle` lets it in, or reports why it cannot.
+    // If a device is still missing, the next `reconcile` admits it, or reports why it cannot.
     await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
   }
 
-  /** Removes those of these devices that are in a group, with the devices that only they vouch for. */
+  /** Removes lost devices from a group, together with the devices that only they vouch for. */
   async removeFrom(group: DeviceGroup, id: string, lost: readonly PeerId[]): Promise<void> {
     const unseen = this.#map.backupGrantsOf(lost, id);
     await group.command((core) => {
       const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
-      // If none is, the refusal says why.
+      // If no device is removable, try all, so that the refusal says why.
       if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
     });
   }
 
   /**
-   * Does what the map says, and notes what is new here.
-   * @param patience how often this device has waited for another one to act
-   * @returns `false` if something waits for another device
+   * Applies the device map to this device's groups, and lists new ones there.
+   * @param retries how often this device has waited for another one to act
+   * @returns `false` if something has failed, or waits for another device
    */
   async reconcile(retries: number): Promise<boolean> {
     const hasAll = await this.#reconcileList(retries);
-    // A single device has nobody to let in, so it only has open what the app opens.
+    // A single device has nobody to admit, so it opens only the groups that the app opens.
     if (!this.#hasSiblings) return hasAll;
     const open = new Set(this.#port.running.handles.filter(({ isClosed }) => !isClosed).map(({ name }) => name));
     const due = [...this.#here].filter(([id, [name]]) => open.has(name) || !this.#wereOpen.has(id));
@@ -179,7 +181,10 @@ export class MyGroups {
     return this.#devices.inside.every((device) => this.#staysOut(id, group, device));
   }
 
-  /** @returns whether this device is in all groups */
+  /**
+   * Reconciles the list of groups.
+   * @returns whether this device is in all groups
+   */
   async #reconcileList(retries: number): Promise<boolean> {
     const { our, directory, running } = this.#port;
     const entries = groupEntries(this.#map);
@@ -189,19 +194,19 @@ export class MyGroups {
     );
     const others = this.#devices.inside.filter((device) => device !== our);
     const busy = new Set([...this.#here.keys(), ...directory.pendingLeaves.map(({ group }) => idOfGroup(group))]);
-    // Without a device of ours in it, nobody would let us in.
+    // If all other devices have left a group, nobody would admit this one.
     const isLeftByAll = (id: string): boolean => others.length > 0 && others.every((one) => this.#hasLeft(id, one));
     const missing = [...entries].filter(
       ([id, noted]) => isSpoken(noted) && !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id),
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // Our user did not ask for these, so a note of leaving that came meanwhile stands.
+    // The user did not ask for these groups, so a `left/` entry that came meanwhile stands.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
     const news = [...here].filter(([id, [, group]]) => !entries.has(id) || isBelow(entries.get(id)!, versionOf(group)));
-    // The others are in before they hear of the group, so they get everything at once.
+    // Admit the other devices before they learn of the group, so that they get everything at once.
     if (others.length > 0)
       await Promise.allSettled(
         news.map(async ([id, [name]]) => this.#reconcileMembers(await this.#open(id, name), id)),
@@ -210,7 +215,7 @@ export class MyGroups {
       const { person = our, replaces } = group;
       return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
     });
-    // The note holds the group's first secret, which must not outlive the last of our devices there.
+    // An entry holds the group secret, which must not outlive the user's last device in that group.
     const over = [...entries].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
     const gone = [...this.#map.all(STATE).keys()]
       .map((key) => key.split('/'))
@@ -223,7 +228,7 @@ export class MyGroups {
     return hasAll && upgraded.every(({ status }) => status === 'fulfilled');
   }
 
-  /** Hides the groups that our user left on another device, and forgets that for those joined again. */
+  /** Hides the groups that the user left on another device, and clears the `left/` entries of those joined again. */
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
     const here = this.#here;
@@ -243,12 +248,12 @@ export class MyGroups {
     return this.#map.write(Object.fromEntries(keys.map((key) => [key, null])));
   }
 
-  /** A member has invited our user, perhaps anew. That is the one thing that brings removed devices back. */
+  /** Readmits the user's removed devices after a member has invited the user anew. Nothing else brings them back. */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
     if (saved === undefined) return;
     const id = idOfGroup(saved);
-    // If this fails, the group stays hidden on the others, and `settle` tries again.
+    // If this fails, the group stays hidden on the other devices, and `reconcile` tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
     const { members } = group.shell!.members;
     const out = this.#devices.inside.filter((one) => members.get(one)?.isIn === false && !this.#hasLeft(id, one));
@@ -267,7 +272,7 @@ export class MyGroups {
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
-      // Our user may have accepted a link to it meanwhile.
+      // The user may have accepted a link to the group meanwhile.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group, DEFAULT_RETENTION)).release();
@@ -285,8 +290,8 @@ export class MyGroups {
   }
 
   /**
-   * The same line of code may have made a group on two devices, and then one takes along what is in the other. Both
-   * must be private, unless our user chose to bring this very group along.
+   * Whether the local group of that name may be merged into `other`. The same line of code may have made a group on two
+   * devices. Both must be private, unless the user chose to copy this very group.
    */
   async #mayReplace(
     name: string,
@@ -298,7 +303,8 @@ export class MyGroups {
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
     if (!this.#isPrivate(local.shell!) || !this.#devices.members.members.has(other.creator)) return 'no';
-    // The other device replaces its group with ours. A group with roles never gives way to one without.
+    // Tie-break: the other device then replaces its group with this one. A group with roles never yields to one
+    // without.
     const isFirst = this.#map.isPublished(groupKey(ours, same)) && idOfGroup(other) > ours;
     if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
@@ -341,12 +347,15 @@ export class MyGroups {
     return handle;
   }
 
-  /** @returns `false` if something waits for another device */
+  /**
+   * Reconciles the members and the personal state of one group.
+   * @returns `false` if something waits for another device
+   */
   async #reconcileGroup(group: DeviceGroup, id: string, retries: number): Promise<boolean> {
     const { our } = this.#port;
-    // Another group has taken the name meanwhile, and the notes of this id say nothing about that one.
+    // Another group has taken the name meanwhile, and the entries for this id say nothing about that one.
     if (!this.#here.has(id)) return false;
-    // Our user left with all devices, on another one.
+    // The user left with all devices, on another one.
     if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
       await group.leave();
       return true;
@@ -359,7 +368,7 @@ export class MyGroups {
     return isDone;
   }
 
-  /** Our user invited somebody to a group while other devices gave it up as private. So those have to come back. */
+  /** Brings back the devices that gave a group up as private, if the user has invited somebody to it meanwhile. */
   async #recallMerged(shell: GroupShell, id: string): Promise<void> {
     const merged = this.#devices.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
     if (merged.length === 0 || this.#isPrivate(shell)) return;
@@ -367,13 +376,13 @@ export class MyGroups {
     if (!isBroughtAlong || !this.#isOnlyOurs(shell)) await this.#forgetLeft([id], merged);
   }
 
-  /** Makes our devices in a group the same as here. One device is enough for that, so they take turns. */
+  /** Makes the user's devices in a group match the device group. One device is enough for that, so they take turns. */
   async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell!;
     const { version } = group.protocol;
     const staying = this.#devices.inside.filter((device) => !this.#hasLeft(id, device));
-    // A device that cannot run the group would be a member who never speaks.
+    // A device that cannot run the group would be a member that never takes part.
     const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#map, device, version));
     const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#map, device, version));
     if (tooOld.length > 0) {
@@ -382,7 +391,7 @@ export class MyGroups {
     }
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
-    // A lost device goes at once.
+    // A lost device is removed at once, without waiting for this device's turn.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));
@@ -400,7 +409,7 @@ export class MyGroups {
     return true;
   }
 
-  /** Nobody waits for `settle`, so a refusal becomes an event of the group. */
+  /** Reports a failed change as an event of the group, since no caller waits for `reconcile`. */
   async #reported(group: DeviceGroup, name: keyof typeof FAILURES, change: Promise<void>): Promise<void> {
     try {
       await change;

@@ -1,7 +1,7 @@
 /**
- * Makes blocks and the configs of apps the same on all our devices. Each device saves the merged registers of
- * src/base/register-crdt.ts, and copies them to the map of our devices under the same keys. So a setting outlives its entry in
- * the map, and its author. Apps read their registers when they start, and after each change.
+ * Replicates the user's blocks and app configs across their devices. Each device saves the merged registers of
+ * src/base/registers.ts, and copies them to the device map under the same keys. So a setting outlives its entry in the
+ * map, and the device that wrote it. Apps read their registers when they start, and after each change.
  */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -27,21 +27,23 @@ export interface MyTrustPort {
   readonly pals: PalsHandle;
   readonly invites: Invites;
   readonly store: Store;
-  /** The values of the agent `hearsay/me`. */
+  /** The saved values of the agent `hearsay/me`. */
   saved(): ReadonlyMap<string, unknown>;
   save(key: string, value: unknown): Promise<void>;
-  /** `undefined` before this device has joined others. */
+  /** The device map and the current devices. `undefined` while there is no device group. */
   devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
-  /** Apps have to read their settings and warnings again. */
+  /** Called when apps have to read their settings and warnings again. */
   trustChanged(): void;
 }
 
 /** Registers by their keys in the map. */
 export type AllTrust = Readonly<Record<string, Registers>>;
 
-/** Blocks are in 256 entries, by the first byte of the id, so that a change rewrites few of them. */
+/** Blocks are sharded into 256 entries by the first byte of the id, so that a change rewrites few of them. */
 const BLOCKS = `${TRUST}blocked/`;
-/** Ended blocks that an entry remembers (our choice: 4,096 in all). A device that missed an older one blocks again. */
+/**
+ * The unblockings that one entry remembers (our choice: 4,096 in all). A device that missed an older one blocks again.
+ */
 const MAX_UNBLOCKED = 16;
 /** The pause after a failure, such as a full disk or map, in ms (our choice). */
 const RETRY_MS = 30_000;
@@ -54,7 +56,7 @@ export class MyTrust {
   readonly #port: MyTrustPort;
   /** Apps whose saved config may be newer than their registers. */
   readonly #stale: Set<string>;
-  /** Devices that our user has just blocked. Doing so again overrules an unblocking that this device has not seen. */
+  /** Devices that the user has just blocked. Doing so again overrules an unblocking that this device has not seen. */
   readonly #justBlocked = new Set<string>();
   #warnings: readonly AgentEvent[] = [];
   #queue: Promise<void> = Promise.resolve();
@@ -72,7 +74,7 @@ export class MyTrust {
     return this.#warnings;
   }
 
-  /** Something may have changed: the map, a block, or the config of the app with that name. */
+  /** Schedules a reconciliation, after a change of the map, of a block, or of the config of the app with that name. */
   changed(what?: BlockChange | string): void {
     if (typeof what === 'string') this.#stale.add(what);
     else for (const id of what?.devices ?? []) this.#justBlocked[what?.type === 'block' ? 'add' : 'delete'](id);
@@ -93,7 +95,7 @@ export class MyTrust {
     return this.#enqueue(() => this.#reconcile(isRecord(given) ? given : {}));
   }
 
-  /** For a new device, before it runs an app. Configs come first, and the map brings the rest. */
+  /** The registers for a new device's welcome, up to `maxBytes`. Configs come first, and the map brings the rest. */
   async forWelcome(maxBytes: number): Promise<AllTrust> {
     await this.reconciled();
     let bytes = 0;
@@ -141,7 +143,7 @@ export class MyTrust {
     }
   }
 
-  /** Blocks take effect before their registers are saved. Otherwise a crash would look like the user's unblocking. */
+  /** Applies and saves merged registers. Blocks take effect first, or a crash would look like the user's unblocking. */
   async #apply(all: AllTrust): Promise<void> {
     const { our, pals, invites, save, trustChanged } = this.#port;
     const blocked = new Set<string>(pals.blocked());
@@ -157,14 +159,14 @@ export class MyTrust {
         if (devices.length > 0) await invites.command({ type, devices });
       }
     } finally {
-      // Configs count also if there is no room for a block.
+      // Configs apply even if there is no room for a block.
       const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
       await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
     }
     await Promise.all(news.filter(([key]) => key.startsWith(BLOCKS)).map((entry) => save(...entry)));
   }
 
-  /** From the disk, because an app need not run. */
+  /** Reads the configs of the stale apps from the store, because an app need not be running. */
   async #configs(): Promise<AllTrust> {
     const { our, store } = this.#port;
     const apps = [...this.#stale];
@@ -179,7 +181,7 @@ export class MyTrust {
     return found;
   }
 
-  /** The entries in which our user has blocked or unblocked somebody since they were saved. */
+  /** The entries in which the user has blocked or unblocked somebody since they were saved. */
   #blocks(): AllTrust {
     const { our, pals, clock } = this.#port;
     const blocked = new Set([...pals.blocked(), ...this.#justBlocked]);
@@ -217,7 +219,7 @@ export class MyTrust {
   }
 }
 
-/** Merges the copies of one entry. It leaves out what is no register, so a broken device cannot stop the others. */
+/** Merges the copies of one entry. It skips malformed registers, so a broken device cannot stop the others. */
 function mergedAt(key: string, copies: readonly unknown[]): Registers {
   const isBlocks = key.startsWith(BLOCKS);
   const isValid = ([name, register]: readonly [string, unknown]): boolean =>

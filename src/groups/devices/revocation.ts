@@ -1,4 +1,4 @@
-/** Ends the access of a lost device or a backup: among our devices, and in every group. Reports where it could not. */
+/** Revokes a lost device or a backup, in the device group and in every other group, and reports where it could not. */
 import { HearsayError } from '../../base/errors.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -11,7 +11,7 @@ import { withDependentDevices } from './device-differences.ts';
 
 export interface RevocationPort {
   readonly our: PeerId;
-  /** The group of our devices, and its id. */
+  /** The device group's handle. `id` is its group id. */
   readonly handle: DeviceGroup;
   readonly id: string;
   readonly map: DeviceMap;
@@ -19,15 +19,17 @@ export interface RevocationPort {
   nameOf(device: PeerId): string | undefined;
 }
 
-/** A backup as the map has it, by the id of its grant among our devices. */
+/** A backup's entry in the device map. Its key has the id of the backup's grant in the device group. */
 interface BackupEntry {
   readonly by: PeerId;
   readonly atMs?: number;
-  /** The ids of its grants, by group id. */
+  /** The ids of the backup's grants, by group id. */
   readonly grants?: BackupGrants;
 }
 
-/** Backups of one device whose grants in each group stay in the map (our choice: 70 bytes for each group). */
+/**
+ * The most backups of one device whose grants stay listed in the map (our choice: each takes 70 bytes for each group).
+ */
 const MAX_DETAILED = 32;
 
 export class Revocation {
@@ -37,7 +39,7 @@ export class Revocation {
     this.#port = port;
   }
 
-  /** Notes a backup that this device has made. Nobody else can see its grants before somebody restores it. */
+  /** Lists a new backup of this device in the map. No other device can see its grants before it is restored. */
   async recordBackup(grants: BackupGrants, atMs: number): Promise<void> {
     const { our, map, id } = this.#port;
     const ours = [...this.#entries].filter(([, { by, grants: known }]) => by === our && known !== undefined);
@@ -66,7 +68,7 @@ export class Revocation {
       .sort((a, b) => (b.atMs ?? 0) - (a.atMs ?? 0));
   }
 
-  /** The notes of this device's backups that still work, for the map of the devices that it is about to join. */
+  /** The map entries of this device's backups that still work, for the device group that it is about to join. */
   get backupEntries(): Readonly<Record<string, unknown>> {
     const { our, map } = this.#port;
     const noted = this.#entries;
@@ -74,12 +76,14 @@ export class Revocation {
     return { ...Object.fromEntries(all), [BACKUP + our]: map.get(BACKUP + our) ?? null };
   }
 
-  /** Takes over the {@link notes} from before this device was linked. */
+  /** Writes the {@link backupEntries} from before this device was linked. */
   adopt(entries: Readonly<Record<string, unknown>>): Promise<void> {
     return this.#port.map.write(entries);
   }
 
-  /** Versions up to data format 5 noted only the last backup of each device, without a time. */
+  /**
+   * All backups in the map. Releases up to data format 5 listed only the last backup of each device, without a time.
+   */
   get #entries(): ReadonlyMap<string, BackupEntry> {
     const { map, id } = this.#port;
     const last = [...map.all<BackupGrants>(BACKUP)].flatMap(([by, grants]) =>
@@ -111,7 +115,10 @@ export class Revocation {
     return [...results.flat(), ...elsewhere.map(({ name }) => stillThere(name, 'not-in-group', []))];
   }
 
-  /** @param key of the backup, once somebody has restored it */
+  /**
+   * Revokes a backup in one group.
+   * @param key the backup's spare key, which is known once the backup has been restored
+   */
   async #revokeIn(
     opened: OpenedGroup,
     grants: BackupGrants | undefined,
@@ -123,10 +130,11 @@ export class Revocation {
     const grant = grants?.[id];
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
-    // A backup that was restored shows all its grants, and one with a note lists them.
+    // A restored backup has published all its grants, and a full entry lists them. Otherwise they are unknown.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
     if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
-    // A group that is newer than the backup has its first secret in the map, which the backup's key can open.
+    // Without a grant, rotate: a group that is newer than the backup has its group secret in the map, which the
+    // backup's key can decrypt.
     return handle
       .command(({ membership }) =>
         grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
@@ -144,12 +152,12 @@ export class Revocation {
     const open = all.flatMap((group) => (group.handle?.shell!.members.isIn(lost) === true ? group.handle : []));
     await this.#catchUp([handle, ...open], lost, isUrgent);
     const { members } = handle.shell!;
-    // Whoever has a restored device probably has the backup that it began with, too.
+    // The holder of a restored device probably also has the backup that it was restored from, so that ends, too.
     const origins = members.grants.flatMap(({ device, under }) => (device === lost && under ? under.device : []));
     const devices = [lost, ...origins.filter((device) => members.isSpare(device))];
     const elsewhere = groups.elsewhere(lost).map(({ name }) => stillThere(name, 'not-in-group', [lost]));
     await handle.command((core) => {
-      // Its entries in the map end with it. Those that we need are ours from now on.
+      // The lost device's map entries stop counting, so this device writes the needed ones again as its own.
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, map.backupGrantsOf([lost], id));
       // A thief may have filled the map, and that must not stop the removal.
@@ -166,7 +174,8 @@ export class Revocation {
     const left = (): readonly PeerId[] =>
       withDependentDevices(handle.shell!.members, ownDevices, lost, map.backupGrantsOf(lost, id));
     try {
-      // Group protocol v1 protects the first device. If only our devices are there, nobody else has to update.
+      // Group protocol v1 protects the first device. If only the user's devices are members, upgrading affects nobody
+      // else.
       const isProtected = left().some((device) => !handle.shell!.members.mayRemove(device));
       if (isProtected && handle.isOnlyOf([...ownDevices.members.keys()])) await handle.renew();
       await groups.removeFrom(handle, id, lost);
@@ -183,7 +192,7 @@ export class Revocation {
   }
 
   /**
-   * Waits for what a lost device did last.
+   * Catches up on the last messages and invites of a lost device.
    * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless it is urgent
    */
   async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {

@@ -1,6 +1,7 @@
 /**
- * Our friends see which devices are ours, so that they accept all of them: the signed statements about them, without
- * the secret or the topic of the group that they are from. No other group has such signatures.
+ * Signed device lists, by which friends accept all of a user's devices (docs/protocol/devices.md, "Showing devices to
+ * friends"). A list has the membership statements of the device group, without its secret or topic. Their signatures
+ * are valid in no other group.
  */
 import * as z from 'zod/mini';
 import { concat } from '../../base/util/concat.ts';
@@ -21,21 +22,21 @@ import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
 
 export interface SignedDeviceList {
   readonly creator: PeerId;
-  /** In place of the group's topic. */
+  /** The hash in the device group's signing context. It does not reveal the topic. */
   readonly name: Uint8Array;
   readonly statements: readonly Uint8Array[];
 }
 
-/** What we have of a friend's devices. */
+/** A friend's saved device list, with the result of its evaluation. */
 export interface KnownDevices extends SignedDeviceList {
   readonly inside: readonly PeerId[];
   readonly removed: readonly PeerId[];
 }
 
 const NAME_BYTES = 32;
-/** More than 32 devices need in a life. Each new one costs a signature check. */
+/** The most statements in a list: more than 32 devices need in a lifetime. Each new one costs a signature check. */
 const MAX_STATEMENTS = 128;
-/** Groups that a friend can name as covered (our choice: 13 KiB). */
+/** The most groups that a friend can name as covered (our choice: 13 KiB). */
 export const MAX_COVERED = 1_024;
 
 const shape = z.object({
@@ -45,7 +46,7 @@ const shape = z.object({
   covered: z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED))),
 }) satisfies z.ZodMiniType<SignedDeviceList, unknown>;
 
-/** The types of the statements that were shown, since each friend who connects gets to see them all. */
+/** Caches each statement's type, since the whole list is filtered for each friend who connects. */
 const types = /* @__PURE__ */ new WeakMap<Uint8Array, string>();
 
 function typeOf(signed: Uint8Array): string {
@@ -53,7 +54,10 @@ function typeOf(signed: Uint8Array): string {
   return types.get(signed)!;
 }
 
-/** @param statements of the group of our devices */
+/**
+ * Makes the list that friends get.
+ * @param statements the membership log of the device group
+ */
 export function signedDeviceList(group: GroupCredentials, statements: readonly Uint8Array[]): SignedDeviceList {
   const isAboutDevices = (signed: Uint8Array): boolean => /^(add|remove|agree|profile)$/.test(typeOf(signed));
   const name = contextOf(group).slice(-NAME_BYTES);
@@ -61,11 +65,13 @@ export function signedDeviceList(group: GroupCredentials, statements: readonly U
 }
 
 /**
- * A peer shows its devices. Those of a friend become our friends, until the friend removes them. Only changes since the
- * last time count, so our user can drop one of them. Those of a blocked person are followed too, friend or not.
- * @param learn called before that, since all devices of a friend count as one person
- * @param remove ends the access of newly lost devices to our groups
- * @returns what to save, and under which key, or `undefined` if it is neither a friend nor blocked
+ * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only changes
+ * since the last list apply, so the user can drop one of them. The devices of a blocked person are followed, too,
+ * friend or not.
+ * @param learn called before pals change, since all devices of a friend count as one person
+ * @param remove ends the access of newly lost devices to this node's groups
+ * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is neither a friend nor
+ *   blocked
  * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
  */
 export async function receiveDeviceList(
@@ -83,7 +89,7 @@ export async function receiveDeviceList(
   const before = saved.get(key) as KnownDevices | undefined;
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
-  // A stranger must not make us check signatures.
+  // A stranger must not make this node verify signatures.
   if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
   // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
@@ -103,7 +109,7 @@ export async function receiveDeviceList(
   if (friend === undefined) return [key, known];
   const added = inside.filter((device) => before?.inside.includes(device) !== true);
   await changeDevices(pals, friend, lost, added);
-  // If a group failed, nothing is saved, and the friend shows the list again at the next link.
+  // If a group failed, nothing is saved, and the friend sends the list again on its next connection.
   await removing;
   return [key, known];
 }
@@ -116,7 +122,7 @@ async function changeDevices(
 ): Promise<void> {
   const targets = new Set(pals.targets());
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
-  // First, so that a lost device goes even if there is no room for others.
+  // Drop first, so that a lost device goes even if there is no room for new ones.
   for (const device of lost.filter((one) => targets.has(one))) {
     noteCause(pals, device, 'lost');
     await PalsHandle.drop(pals, device);
@@ -128,9 +134,9 @@ async function changeDevices(
 }
 
 /**
- * Tells a friend's device of the removals that it has missed. Devices of one person who are never online together
- * would otherwise go on letting a lost one into their groups.
- * @param data what the device showed, which {@link receiveDeviceList} has accepted
+ * Sends a friend's device the removals that it has missed. Devices of one person that are never online together would
+ * otherwise go on admitting a lost one to their groups.
+ * @param data the device's list, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
   { peers, place }: { readonly peers: RemoteAgents; readonly place: string },
@@ -140,11 +146,11 @@ export function returnMissing(
 ): void {
   const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
   const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
-  // If this is lost, the device shows its list again at its next start.
+  // If this poke is lost, the device sends its list again at its next start.
   if (missing.some(isRemoval)) peers.poke(peer, place, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 
-/** The genuine statements about our devices in what {@link returnMissing} has sent. */
+/** The validly signed statements about the user's devices among those that {@link returnMissing} has sent. */
 export function returnedStatements(group: GroupCredentials, data: unknown): readonly Uint8Array[] {
   const statements = shape.shape.statements.safeParse(data).data ?? [];
   return statements.filter((signed) => hasValidSignature([contextOf(group)], signed));
@@ -154,7 +160,10 @@ export function isRemoval(signed: Uint8Array): boolean {
   return typeOf(signed) === 'remove';
 }
 
-/** @returns `undefined` if something is not signed, or if the peer is none of these devices */
+/**
+ * Verifies and evaluates a list.
+ * @returns `undefined` if a signature is invalid, or the peer is not a current device
+ */
 function devicesIn(
   peer: PeerId,
   { creator, name, statements }: SignedDeviceList,

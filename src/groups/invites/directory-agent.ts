@@ -1,8 +1,7 @@
 /**
- * The agent `groups`: which groups we are in, and the door for friends with an invite. Every node runs it.
- * A friend subscribes once to `/group/<token>`, and learns which group it is. Then it subscribes to
- * `/welcome/<token>/<name>`, and gets what it takes to be a member. `links/admission.ts` answers those with a link that
- * any member can honour.
+ * The agent `groups`, which every node runs. It saves the list of this node's groups, and serves newcomers with an
+ * invite (docs/protocol/joining.md). A newcomer subscribes to `/group/<token>` to learn which group the invite is for,
+ * and then to `/welcome/<token>/<name>` to get the credentials. `any-member/admission.ts` serves any-member links.
  */
 import { fact, forget, leave, poke, refuse, save, watch } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect } from '../../base/agent.ts';
@@ -16,9 +15,9 @@ import type { GroupCredentials } from '../keys/credentials.ts';
 import { legacyInvites, forgetLegacyInvites } from './legacy-invites.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
-/** The name under which every node runs it. */
+/** The name under which every node runs the directory agent. */
 export const GROUPS = 'groups';
-/** Where we get each {@link DirectoryAnswer}. */
+/** The local path on which the agent emits each {@link DirectoryAnswer}. */
 export const ANSWERS_PATH = '/answers';
 const GROUP_PATH = '/group';
 const WELCOME_PATH = '/welcome';
@@ -28,12 +27,15 @@ const LINK_REQUEST_MARK = 'link';
 const ATTEMPTS = 'attempts';
 const ASK_WIRE = '/ask';
 
-/** Where a friend says which group an invite is for. That uses nothing up. */
+/** The path at which an inviter says which group an invite is for. Asking does not use the invite up. */
 export function groupPath(token: string): string {
   return `${GROUP_PATH}/${token}`;
 }
 
-/** Where a friend lets us in, if we know the rules of the group. @param name of our user */
+/**
+ * The path at which an inviter admits this device, if it speaks the group's protocol version.
+ * @param name the user's name
+ */
 export function welcomePath(token: string, name: string): string {
   return `${WELCOME_PATH}/${token}/${encodeURIComponent(name)}/${NEWEST_PROTOCOL}`;
 }
@@ -44,35 +46,35 @@ export interface PeerContact {
   readonly addresses: readonly string[];
 }
 
-/** A group as we saved it, by the name that we gave it. */
+/** The saved record of a group. Its key has the group's local name. */
 export interface SavedGroup extends GroupCredentials {
-  /** The person whom this device belongs to, if that is not itself. */
+  /** The id of this device's person in the group, if that is another device's id. */
   readonly person?: PeerId;
-  /** The invite that let us in, by the hash of its token. */
+  /** The invite that admitted this device, as the hash of its token. */
   readonly invite?: string;
-  /** The member who let us in without becoming our friend. */
+  /** The member who admitted this device without becoming its friend. */
   readonly guestOf?: PeerContact;
   /** The maker of the link, if another member honoured it. */
   readonly invitedBy?: PeerContact;
   /**
-   * The group that this one takes the place of: itself under the previous protocol version, or one that we wrote in
-   * alone. It goes once nobody needs it.
+   * The group that this one replaces: itself under the previous protocol version, or one in which the user wrote alone.
+   * The field is deleted once nobody needs that group.
    */
   readonly before?: Predecessor;
-  /** Our user left it on another device, and has not opened it here since. `false`: has opened it. */
+  /** `true` if the user left the group on another device, and `false` once they have opened it here since. */
   readonly isHidden?: boolean | undefined;
-  /** The id of a private group that our user chose to bring along into this one. */
+  /** The id of a private group whose content the user chose to copy into this one. */
   readonly replaces?: string;
-  /** This device has accepted another link to it, and did not see the grant arrive. */
+  /** True if this device has accepted another link to the group, and has not seen the new grant arrive. */
   readonly isAwaited?: boolean | undefined;
-  /** This device has been in the group before, and left. The directory fills it in. */
+  /** Set if this device has been in the group before, and left. The directory agent fills it in. */
   readonly past?: PastMembership;
-  /** The node runs on a copy of its directory since we last opened the group. */
+  /** True if the node has started from a copy of its directory since the group was last opened. */
   readonly isRestored?: boolean;
 }
 
 export interface Predecessor extends GroupCredentials {
-  /** Earlier releases noted here that the successor has everything. */
+  /** Set by earlier releases once the successor had all the content. */
   readonly isCopied?: boolean;
   readonly before?: Predecessor;
 }
@@ -84,26 +86,26 @@ export function withPreviousVersions(group: SavedGroup | Predecessor): Predecess
   return { ...credentialsOf(group), ...(isSame && { before: withPreviousVersions(before) }) };
 }
 
-/** A group that this device has left, and whose members have yet to hear of that. */
+/** A group that this device has left, and whose members have yet to receive its goodbye. */
 export interface SavedPendingLeave {
   readonly group: SavedGroup;
   readonly sinceMs: number;
-  /** There are {@link MAX_PENDING_LEAVES} newer ones, so its data are to be deleted. */
+  /** True if there are {@link MAX_PENDING_LEAVES} newer pending leaves, so this group's data are to be deleted. */
   readonly isGivenUp: boolean;
 }
 
-/** Fields of a saved group that have another value now. `undefined` deletes one. */
+/** New values for some fields of a saved group. `undefined` deletes a field. */
 export type GroupChange = { readonly [Field in keyof SavedGroup]?: SavedGroup[Field] | undefined };
 
-/** Which group an invite is for. */
+/** Identifies the group that an invite is for. */
 export interface InvitedTo {
-  /** The inviter's name for it. */
+  /** The inviter's local name for the group. */
   readonly name: string;
-  /** See {@link idOfGroup}. */
+  /** The group id: see {@link idOfGroup}. */
   readonly id: string;
 }
 
-/** What a newcomer gets. */
+/** The answer that admits a newcomer: the credentials, a suggested name for the group, and the newcomer's person. */
 export interface GroupWelcome extends GroupCredentials {
   readonly name: string;
   readonly person: PeerId;
@@ -112,7 +114,7 @@ export interface GroupWelcome extends GroupCredentials {
 /** The key and the name with which this device last tried each link, by the hash of its token. */
 export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly atMs: number }>>;
 
-/** The answer of a friend whom we asked. */
+/** A peer's answer to an `ask` command: its fact in `said`, or the reason in `refused`. */
 export interface DirectoryAnswer {
   readonly peer: PeerId;
   readonly path: string;
@@ -121,25 +123,25 @@ export interface DirectoryAnswer {
 }
 
 export type DirectoryCommand =
-  /** Subscribes to a path of a friend until the first answer. `shown` goes ahead, in a poke. */
+  /** Subscribes to a path of a peer's directory until the first answer. `shown` is sent ahead, in a poke. */
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
   | { readonly type: 'attempts'; readonly attempts: Attempts }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
-  /** Frees the name of a group that was left, and saves it as a farewell. */
+  /** Frees the name of a group that was left, and saves the group as a pending leave. */
   | { readonly type: 'farewell'; readonly name: string }
-  /** This device has left the group of that name. */
+  /** Saves what this device needs if it returns to the group that it has just left. */
   | { readonly type: 'past'; readonly name: string; readonly past: PastMembership }
   | { readonly type: 'farewell-over'; readonly id: string }
-  /** Where the node runs now. Copies of its directory have other ids. */
+  /** Records the id of the directory in which the node runs. A copy of the directory has another id. */
   | { readonly type: 'folder'; readonly id: string }
-  /** The invites of earlier versions have moved. */
+  /** Deletes the legacy invites, which the node's table of invites now has. */
   | { readonly type: 'moved' };
 
 export interface DirectoryPort {
-  /** Our invite with that token, in hex. */
+  /** Finds this node's invite by its token, in hex. */
   invite(token: string): SavedInvite | undefined;
-  /** Lets the device into the group. Rejects with the reason if there is no room. */
+  /** Admits the device to the group. Rejects with the reason if there is no room. */
   admit(group: string, invite: SavedInvite, device: PeerId, name: string): Promise<GroupWelcome>;
   /** Loads the member's side of links that any member can honour. */
   admission(): Promise<{
@@ -148,19 +150,21 @@ export interface DirectoryPort {
   }>;
 }
 
-/** Where the keys of groups begin. */
+/** The prefix of the keys of saved groups. */
 export const GROUP = 'group/';
-/** Where the keys of farewells begin. */
+/** The prefix of the keys of pending leaves. */
 export const PENDING_LEAVE = 'farewell/';
-/** Groups that run on after they were left (our choice: more than somebody leaves while offline). */
+/** The most groups that run on after they were left (our choice: more than somebody leaves while offline). */
 export const MAX_PENDING_LEAVES = 32;
-/** Where the keys of {@link PastMembership}s begin, and how many stay (our choice: the newest, of some hundred bytes each). */
+/**
+ * The prefix of the keys of past memberships, and how many stay (our choice: the newest, of some hundred bytes each).
+ */
 const PAST = 'past/';
 const MAX_PASTS = 256;
-/** Where the agent notes which directory it runs in. */
+/** The key under which the agent saves the id of the node's directory. */
 export const FOLDER = 'folder';
 
-/** By the name that we gave it. */
+/** The saved groups, by local name. */
 function groupsIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, SavedGroup> {
   return new Map(
     [...saved.keys()]
@@ -169,7 +173,7 @@ function groupsIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, Save
   );
 }
 
-/** The newest first. */
+/** The saved pending leaves, the newest first. */
 function pendingLeavesIn(saved: ReadonlyMap<string, unknown>): readonly SavedPendingLeave[] {
   return [...saved.keys()]
     .filter((key) => key.startsWith(PENDING_LEAVE))
@@ -221,16 +225,18 @@ export function directoryAgent(port: DirectoryPort): Agent {
       const group = to === null ? undefined : groupsIn(saved).get(to);
       if (to === null || group === undefined) return refuse('not-a-member');
       if (`/${asked}` === GROUP_PATH) return fact([], 'group', { name: to, id: idOfGroup(group) } satisfies InvitedTo);
-      // It has to be redeemed before.
+      // The newcomer has to redeem the token first.
       if (!invite.by.includes(src)) return refuse('bad-invite');
-      // A link that is older than the group can lead an old node here.
+      // A link from before an upgrade can bring a node that does not speak the group's version.
       if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');
       return port.admit(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };
 }
 
-/** A group that is closed, or too busy, gives no reason. */
+/**
+ * Turns an error into a refusal. The error of a group that is closed or too busy has no reason, and becomes `failed`.
+ */
 function refusalFor(error: unknown): Effect {
   return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');
 }
@@ -278,7 +284,10 @@ function remember(
   return [save(key, past), ...oldest.map((one) => forget(one))];
 }
 
-/** After a restore from a backup, members have messages of ours that we lack. */
+/**
+ * Saves the directory's id. If it changed, marks all groups as restored: the copy may lack messages that this
+ * device has sent.
+ */
 function moveTo(folder: string, saved: ReadonlyMap<string, unknown>): readonly Effect[] {
   const before = saved.get(FOLDER);
   if (before === folder) return [];
@@ -286,7 +295,10 @@ function moveTo(folder: string, saved: ReadonlyMap<string, unknown>): readonly E
   return [save(FOLDER, folder), ...groups.map(([name, group]) => save(GROUP + name, { ...group, isRestored: true }))];
 }
 
-/** The name of somebody in a path. */
+/**
+ * Decodes a person's or device's name from a path.
+ * @returns `undefined` if it is invalid
+ */
 export function decodeName(encoded: string): string | undefined {
   try {
     const name = decodeURIComponent(encoded);

@@ -1,4 +1,6 @@
-/** The groups that we are in, and questions to friends about theirs: the agent `groups`, for the rest of this room. */
+/**
+ * A typed interface to the agent `groups`: the saved list of this node's groups, and questions to that agent on peers.
+ */
 import { filter, from, ignoreElements, map, merge, Subject, throwIfEmpty } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Agent } from '../../base/agent.ts';
@@ -32,7 +34,7 @@ export class Directory {
   /** Names of new groups that are not on disk. The agent shows them at once, and for a while after a failed write. */
   readonly #unsaved = new Set<string>();
   readonly #changes = new Subject<void>();
-  /** Emits when there is another group, or one less. */
+  /** Emits when a group is saved or removed. */
   readonly changes$: Observable<void> = this.#changes.asObservable();
 
   /** @param folder the id of the node's directory, if it has one */
@@ -53,13 +55,13 @@ export class Directory {
     if (folder !== undefined) await this.command({ type: 'folder', id: folder });
   }
 
-  /** By the names that we gave them. */
+  /** The saved groups, by local name. */
   get groups(): ReadonlyMap<string, SavedGroup> {
     const all = this.#app.peek('/groups') as ReadonlyMap<string, SavedGroup>;
     return this.#unsaved.size === 0 ? all : new Map([...all].filter(([name]) => !this.#unsaved.has(name)));
   }
 
-  /** Groups that this device has left, and whose members have yet to hear of that. */
+  /** Groups that this device has left, and whose members have yet to receive its goodbye. */
   get pendingLeaves(): readonly SavedPendingLeave[] {
     return this.#app.peek('/farewells') as readonly SavedPendingLeave[];
   }
@@ -68,18 +70,21 @@ export class Directory {
     return this.#app.peek('/attempts') as Attempts;
   }
 
-  /** Frees the name of a group that was left, and keeps the group among the {@link pendingLeaves}. */
+  /** Frees the name of a group that was left, and saves the group among the {@link pendingLeaves}. */
   async savePendingLeave(name: string): Promise<void> {
     await this.command({ type: 'farewell', name });
     this.#changes.next();
   }
 
-  /** @returns our name for the first group that is like that */
+  /** The local name of the first group that fits. */
   nameOf(fits: (group: SavedGroup) => boolean): string | undefined {
     return [...this.groups].find(([, group]) => fits(group))?.[0];
   }
 
-  /** @param group `undefined` if we have left it */
+  /**
+   * Saves a group under a local name.
+   * @param group `undefined` deletes the record, after leaving
+   */
   async save(name: string, group: SavedGroup | undefined): Promise<void> {
     if (group !== undefined && this.#needsNewestSchema(group)) await this.#schema.raiseSchema();
     if (!this.groups.has(name)) this.#unsaved.add(name);
@@ -90,7 +95,7 @@ export class Directory {
 
   readonly #needsNewestSchema = (group: SavedGroup): boolean => isAboveV2(group) && !this.#schema.hasNewestSchema;
 
-  /** Changes some fields of a group, if we are still in it, and leaves the others as they are by then. */
+  /** Changes some fields of a saved group, if it still exists. Concurrent changes of other fields are preserved. */
   change(name: string, change: GroupChange): Promise<void> {
     return this.command({ type: 'change', name, change });
   }
@@ -99,7 +104,10 @@ export class Directory {
     return this.#app.poke('command', command);
   }
 
-  /** Subscribes to a path of a friend's directory. @param shown goes ahead, in a poke */
+  /**
+   * Subscribes to a path of a peer's directory.
+   * @param shown a request that is sent ahead, in a poke
+   */
   ask(peer: PeerId, path: string, shown?: object): Observable<DirectoryAnswer> {
     const answers = this.#app.watch(ANSWERS_PATH).pipe(
       map(({ data }) => data as DirectoryAnswer),

@@ -1,4 +1,4 @@
-/** Joins the groups of friends, and finds names for them among our own. */
+/** The newcomer's side of `node.accept`: joins a group by an invite, and picks its local name. */
 import { HearsayError } from '../../base/errors.ts';
 import { isName } from '../../marks/names.ts';
 import { credentialsOf, idOfGroup, versionOf } from '../keys/credentials.ts';
@@ -11,14 +11,14 @@ import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts'
 
 /** How long a newcomer waits for the history, in ms. */
 const HISTORY_MS = 5_000;
-/** How long somebody who returns to a group waits for the inviter to hear that they had left, in ms (our choice). */
+/** How long a returning device waits for the delivery of its earlier goodbye, in ms (our choice). */
 const GOODBYE_WAIT_MS = 20_000;
 
 export class GroupJoiner {
   readonly #port: RunningPort;
   readonly #directory: Directory;
   readonly #running: RunningGroups;
-  /** Those that join groups get their names one after the other. */
+  /** Serialises joins, so that no two groups get the same local name. */
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(port: RunningPort, directory: Directory, running: RunningGroups) {
@@ -27,7 +27,10 @@ export class GroupJoiner {
     this.#running = running;
   }
 
-  /** @param as our name for the group. By default, it is the inviter's */
+  /**
+   * Joins the group, and waits for its history.
+   * @param as the local name for the group. By default, it is the inviter's
+   */
   async join(inviter: JoinRoute, as: string | undefined, keep: Retention): Promise<AnyHandle> {
     const wasHere = as !== undefined && this.#directory.groups.has(as);
     await this.#expectFreeNameFor(inviter, as);
@@ -48,10 +51,13 @@ export class GroupJoiner {
     return handle;
   }
 
-  /** An inviter who has not heard that this device left signs no new grant. So the goodbye has to arrive first. */
+  /**
+   * Asks for the welcome. An inviter who lacks this device's goodbye signs no new grant, so the goodbye has to arrive
+   * first.
+   */
   async #welcome(inviter: JoinRoute): Promise<GroupWelcome> {
     const { groupId } = inviter;
-    // A farewell would also end the new grant, and with it the only use of a key.
+    // A pending leave would also end the new grant, and with it the only use of a link key.
     if (groupId !== undefined && !(await this.#running.pendingLeaveEnded(groupId, GOODBYE_WAIT_MS)))
       throw goodbyePendingError();
     const isLeaving = this.#directory.pendingLeaves.map(({ group }) => idOfGroup(group));
@@ -61,7 +67,7 @@ export class GroupJoiner {
     throw goodbyePendingError();
   }
 
-  /** The inviter took this device for a member, and hears its goodbye only now. So we ask for a new grant. */
+  /** Asks for a new grant, because the inviter took this device for a member and receives its goodbye only now. */
   async #return(handle: AnyHandle, inviter: JoinRoute, isRead: () => boolean): Promise<void> {
     await (await handle.departures()).isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
@@ -72,13 +78,16 @@ export class GroupJoiner {
     throw goodbyePendingError();
   }
 
-  /** Whether our user has been in the group on another device, whose read marks count then. */
+  /** Whether the user has been in the group on another device, whose read marks then apply here. */
   #hasSiblingIn({ shell }: AnyHandle): boolean {
     const siblings = (this.#running.own?.inside ?? []).filter((device) => device !== this.#port.our);
     return siblings.some((device) => shell!.members.isIn(device) && shell!.members.hasProfile(device));
   }
 
-  /** @param wasHere whether a group had the name `as` when our user chose it */
+  /**
+   * Saves and opens the group of a welcome.
+   * @param wasHere whether a group had the name `as` when the user chose it
+   */
   async #enter(
     welcome: GroupWelcome,
     { hash: invite, asHost }: JoinRoute,
@@ -90,11 +99,12 @@ export class GroupJoiner {
     const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
     if (known !== undefined) {
       await this.#directory.change(known, { invite, ...asHost, isAwaited: true });
-      // Somebody who was out has not heard of an upgrade, and the new grant is in the newer topic alone.
+      // A device that was out has missed any upgrade, and its new grant is only in the upgraded topic.
       await this.#running.upgrade(known, versionOf(welcome));
       return this.#running.open(known, keep, false);
     }
-    // A private group that another device of ours has brought since then is none that our user meant to share.
+    // A private group that another device of the user has brought here since then is not one that the user meant to
+    // share.
     if (as !== undefined)
       await this.#expectFreeName(as, wasHere || this.#directory.groups.get(as)?.creator === this.#port.our);
     const name = as ?? (await this.#freeName(welcome.name));
@@ -109,7 +119,7 @@ export class GroupJoiner {
     return this.#running.replace(name, group, keep);
   }
 
-  /** Asks the inviter only if a group of ours may have the name. */
+  /** Checks the local name before the link is used up. It asks the inviter only if a group here may have that name. */
   async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
     if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
@@ -120,9 +130,9 @@ export class GroupJoiner {
   }
 
   /**
-   * Only what the app itself calls by this name may come along. Otherwise inviters could choose a name, and read what
-   * somebody wrote alone under it.
-   * @throws HearsayError `HEARSAY_GROUP_EXISTS` if a group of ours has to keep its name
+   * A private group is copied into the joined one only if the app itself chose the name. Otherwise an inviter could
+   * choose a name, and read what the user wrote alone under it.
+   * @throws HearsayError `HEARSAY_GROUP_EXISTS` if an existing group has to keep the name
    */
   async #expectFreeName(name: string | undefined, isChosen: boolean): Promise<void> {
     const why = name === undefined ? undefined : await this.#whyTaken(name);
@@ -142,11 +152,13 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // Another device of ours may have written there while this one was off.
+    // Another device of the user may have written there while this one was offline.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 
-  /** Older versions only say the name of their group when the link is used up. */
+  /**
+   * Appends a number to a name that is taken. Inviters of earlier releases tell the name only once the link is used up.
+   */
   async #freeName(name: string): Promise<string> {
     let [free, number] = [name, 1];
     while ((await this.#whyTaken(free)) !== undefined) {

@@ -1,4 +1,7 @@
-/** The friend whose link we accept: makes us friends, and asks for what it takes to be a member. */
+/**
+ * The newcomer's client for an ordinary group invite: redeems the token at the inviter, and asks for the welcome
+ * (docs/protocol/joining.md, "At the inviter").
+ */
 import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
@@ -23,7 +26,7 @@ import { SECRET_BYTES } from '../keys/group-crypto.ts';
 
 export interface InviterPort {
   readonly our: PeerId;
-  /** What our user wants to be called. */
+  /** The user's name. */
   readonly name: string;
   readonly clock: Clock;
   readonly pals: PalsHandle;
@@ -32,25 +35,31 @@ export interface InviterPort {
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
 
-/** The way into a group that a link opens. */
+/** The steps of joining by one link: at its inviter, or at any member. */
 export interface JoinRoute {
-  /** Names the invite without its token. */
+  /** A hash that identifies the invite without revealing its token. */
   readonly hash: string;
   /** The id of the group, if the link names it. */
   readonly groupId?: string;
   /** The fields by which a newcomer without a friend in the group finds it. Read them after {@link welcome}. */
   readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
-  /** Which group it is, before the link is used up. `undefined` if only the welcome says so, as in older versions. */
+  /**
+   * Asks which group the link is for, without using it up. `undefined` if only the welcome says so, as in earlier
+   * releases.
+   */
   group(): Promise<InvitedTo | undefined>;
-  /** Makes us friends, if that comes first. Whoever did not get in can use the link again. */
+  /**
+   * Redeems the token, if this route needs that before the welcome. A device that did not get in can use the link
+   * again.
+   */
   redeem(): Promise<void>;
-  /** Lets us into the group. */
+  /** Has this device admitted, and gets the group's credentials. */
   welcome(): Promise<GroupWelcome>;
 }
 
 /** How long a newcomer waits for an answer, in ms. Our choice: as long as a poke waits. */
 const ANSWER_MS = 30_000;
-/** How long to wait until an inviter who has let us in adds us as a friend, in ms (our choice). */
+/** How long to wait for an inviter who has accepted the token to add this node as a friend, in ms (our choice). */
 const FRIEND_MS = 5_000;
 
 export class InviterClient implements JoinRoute {
@@ -61,7 +70,7 @@ export class InviterClient implements JoinRoute {
   readonly #port: InviterPort;
   readonly #directory: Directory;
 
-  /** @param invite the content of the link */
+  /** @param invite the parsed link */
   constructor(link: string, invite: Invite, port: InviterPort, directory: Directory) {
     this.#link = link;
     this.#invite = invite;
@@ -88,7 +97,7 @@ export class InviterClient implements JoinRoute {
     return isInvitedTo(said) ? said : undefined;
   }
 
-  /** Uses the link, which makes us friends unless it is for guests. */
+  /** Redeems the token, which makes both nodes friends unless the link is for guests. */
   async redeem(): Promise<void> {
     try {
       await this.#port.invites.redeem(this.#link, true);
@@ -105,7 +114,10 @@ export class InviterClient implements JoinRoute {
     throw refusalError('update-hearsay', REFUSALS);
   }
 
-  /** An answer that got lost leaves the inviter a target of ours, and then it adds us as soon as we are connected. */
+  /**
+   * Whether an earlier attempt redeemed the token. After a lost answer the inviter is a target of this node, and adds
+   * it as soon as they are connected.
+   */
   async #isFriend(): Promise<boolean> {
     const { pals, clock } = this.#port;
     const { inviter } = this.#invite;
@@ -123,7 +135,10 @@ export class InviterClient implements JoinRoute {
   }
 }
 
-/** The first answer. @param late makes the error for when none comes in time */
+/**
+ * Waits for the first answer.
+ * @param late makes the error for a timeout
+ */
 export function answerOf(
   asked$: Observable<DirectoryAnswer>,
   clock: Clock,
@@ -151,12 +166,18 @@ export function isWelcome(data: unknown): data is GroupWelcome {
   return isKnown && isFull && isBytes(secret) && secret.length === SECRET_BYTES;
 }
 
-/** @param name of the inviter */
+/**
+ * Rewords `HEARSAY_UNREACHABLE` for a newcomer, and leaves other errors as they are.
+ * @param name the inviter's name
+ */
 function explained(error: unknown, name: string | undefined): unknown {
   return (error as HearsayError).code === 'HEARSAY_UNREACHABLE' ? unreachable(name, error) : error;
 }
 
-/** @param name of the inviter */
+/**
+ * The error for an inviter who does not answer.
+ * @param name the inviter's name
+ */
 function unreachable(name: string | undefined, cause?: unknown): HearsayError {
   const [whose, whom] = name === undefined ? ['The node of your friend', 'your friend'] : [`${name}'s node`, name];
   return new HearsayError('HEARSAY_UNREACHABLE', {
@@ -166,7 +187,7 @@ function unreachable(name: string | undefined, cause?: unknown): HearsayError {
   });
 }
 
-/** What else a refusal of somebody who was to let us in means. */
+/** The errors for an inviter's refusals, beyond those that all invites share. */
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   'bad-invite': [
     'HEARSAY_BAD_INVITE',

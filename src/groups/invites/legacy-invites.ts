@@ -1,6 +1,6 @@
 /**
- * The first version kept the invites of groups in the agent `groups`. When a node of today starts there, they move to
- * all the others, so their links still work.
+ * Migrates invites that release 8aa7245 saved in the agent `groups`. At the start they move to the node's table of
+ * invites, so their links still work.
  */
 import { forget } from '../../base/agent.ts';
 import type { Effect } from '../../base/agent.ts';
@@ -17,7 +17,7 @@ interface LegacyInvite {
 
 const PREFIX = 'invite/';
 
-/** By the hashes of their tokens. */
+/** The legacy invites in the current format, by the hashes of their tokens. */
 export function legacyInvites(saved: ReadonlyMap<string, unknown>): Readonly<Record<string, SavedInvite>> {
   const read = (key: string): SavedInvite => {
     const { group, isOwn, expiresMs, by, isOver } = saved.get(key) as LegacyInvite;

@@ -1,8 +1,8 @@
-/** The part of a running agent that groups use. */
+/** The interface through which groups drive an agent that the node runs for them. */
 import type { Observable } from 'rxjs';
 import type { AgentEvent, MarkedData } from '../../base/agent.ts';
 
-/** The running agent. An `App` fits. */
+/** A running agent. An `App` satisfies this type. */
 export interface RunningAgent {
   poke(mark: string, data: unknown): Promise<void>;
   peek(path: string): unknown;

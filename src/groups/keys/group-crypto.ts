@@ -107,7 +107,7 @@ export function signed(our: PeerId, sign: (bytes: Uint8Array) => Uint8Array, bod
   return bytes;
 }
 
-/** Whether the author's signature is valid in one of these signing contexts. */
+/** Whether the author's signature is valid in any of these signing contexts. */
 export function hasValidSignature(contexts: readonly Uint8Array[], bytes: Uint8Array): boolean {
   if (bytes.length <= BODY_AT) return false;
   const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
@@ -115,7 +115,7 @@ export function hasValidSignature(contexts: readonly Uint8Array[], bytes: Uint8A
   return contexts.some((context) => primitives().ed25519Verify(author, concat([context, body]), signature));
 }
 
-/** Pre-verifies signed bytes with WebCrypto, so that {@link hasValidSignature} finds the result cached. For browsers. */
+/** Pre-verifies signed bytes with WebCrypto, so that {@link hasValidSignature} finds a cached result. For browsers. */
 export async function preverify(context: Uint8Array, bytes: Uint8Array): Promise<void> {
   const [author, signature] = [bytes.subarray(0, AUTHOR_BYTES), bytes.subarray(AUTHOR_BYTES, BODY_AT)];
   await primitives().ed25519Preverify?.(author, concat([context, headerOf(bytes).subarray(BODY_AT)]), signature);

@@ -29,7 +29,10 @@ export interface KeyRules {
   removalsOf(grant: string): readonly SignedStatement<Removal>[];
   /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
   isOverruled?(grant: string): boolean;
-  /** Whether a follower of another owner made a current secret. A removal may count there, so rotations would alternate. */
+  /**
+   * Whether a follower of another owner made a current secret. An overruled removal may count in that reign, so the two
+   * sides would undo each other's rotations.
+   */
   hasForeignSecret?(): boolean;
   /** Whether the author of a current secret may have known that this grant is gone, although no removal says so. */
   isWithheld?(grant: EvaluatedGrant): boolean;

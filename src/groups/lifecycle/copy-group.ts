@@ -1,4 +1,4 @@
-/** Copies a group into the one that takes its name. `say-waiting.ts` says the copied messages there. */
+/** Copies a group into the one that replaces it. `send-pending-copies.ts` then signs the copied messages there. */
 import { firstValueFrom } from 'rxjs';
 import { PENDING_COPY_PREFIX, pendingCopiesIn } from './pending-copies.ts';
 import { ChangeIndex, isFinal } from '../messages/change-index.ts';
@@ -10,10 +10,10 @@ import type { GroupUpdate } from '../core/updates.ts';
 import { protocolOf } from '../protocol.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/** Where a group notes the one whose content it has, in the same commit. */
+/** The key under which a group records which group it has copied. It is saved in the same commit as the copy. */
 const COPIED = 'copied';
 
-/** Copies everything from one running group to another, once, also if the node ends meanwhile. */
+/** Copies everything from one running group to another. It does so exactly once, even if the node crashes meanwhile. */
 export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void> {
   const note = { [COPIED]: from.name };
   const isCopied = to.saved(COPIED)[COPIED] === from.name;
@@ -25,7 +25,7 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   }
   if (isCopied || to.succeeds(from)) return;
   const news = (await firstValueFrom(from.updates$)) as Extract<GroupUpdate, { type: 'all' }>;
-  // Decoded anew, since the app may have changed the objects in its history.
+  // Decode the messages anew, since the app may have changed the objects in its history.
   const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);
   const entries = stored.sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
   const changes = new ChangeIndex();
@@ -40,7 +40,7 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
     },
   );
-  // This group may have replaced another one, whose messages still wait.
+  // The source may itself have replaced a group, whose copies are still pending.
   const waiting = pendingCopiesIn(from);
   // App entries carry their own ids, by which readers skip a second copy.
   const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));

@@ -1,4 +1,4 @@
-/** Follows a group that this device has left, until somebody has its goodbye. */
+/** Follows a group that this device has left, until a member or a keeper has its goodbye (its removal of itself). */
 import { filter, map, NEVER, switchMap } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
@@ -6,20 +6,23 @@ import type { PeerId } from '../../base/ids.ts';
 import { after } from '../api/timer.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 
-/** Members first take the goodbye, and then ask for the last messages: within this time, in ms (our choice). */
+/** Members first fetch the goodbye, and then ask for the last messages within this time, in ms (our choice). */
 const QUIET_MS = 250;
 
-/** A goodbye ends the grants that this device knew. For any other that arrives, it signs another one. */
+/**
+ * Signs another goodbye for each further grant that arrives, since a goodbye ends only the grants that this device
+ * knew.
+ */
 export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   return shell.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people')).subscribe({
-    // After a failure the goodbye does not count as taken, so the farewell goes on.
+    // After a failure the goodbye does not count as delivered, so the leave stays pending.
     next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
-    // The caller hears of that from `goodbyeTaken$`.
+    // The caller gets this error from `goodbyeDelivered$`.
     error: () => undefined,
   });
 }
 
-/** Emits who has this device's goodbye, once no member has asked for more since a moment. */
+/** Emits whether a member or a keeper has this device's goodbye, once the group has been quiet for {@link QUIET_MS}. */
 export function goodbyeDelivered$(shell: GroupShell, clock: Clock): Observable<'member' | 'keeper'> {
   return shell.updates$.pipe(
     filter(({ type }) => type === 'all' || type === 'sync' || type === 'keepers' || type === 'people'),

@@ -1,4 +1,7 @@
-/** The open groups, by name. A caller who asks for one that opens or closes waits, and gets one that is alive. */
+/**
+ * The registry of open groups, by name. A caller who asks for a group that is opening or closing waits, and gets a live
+ * one.
+ */
 import type { GroupHandle } from '../api/group-handle.ts';
 
 // Callers know what the messages of their group are.
@@ -8,21 +11,21 @@ export type AnyHandle = GroupHandle<any>;
 interface OpenGroup {
   readonly opened: Promise<AnyHandle>;
   handle?: AnyHandle;
-  /** While it closes. */
+  /** Set while the group closes. */
   closing?: Promise<unknown>;
 }
 
 export class OpenGroups {
   readonly #entries = new Map<string, OpenGroup>();
-  /** By handle, since the name may belong to a successor already. */
+  /** The closes in progress. They are indexed by handle, since the name may belong to a successor already. */
   readonly #closing = new WeakMap<AnyHandle, Promise<unknown>>();
 
-  /** Also those that still close. */
+  /** The handles of all open groups, including those that are closing. */
   get handles(): readonly AnyHandle[] {
     return [...this.#entries.values()].flatMap(({ handle }) => handle ?? []);
   }
 
-  /** Whether one is open, or opens now. If it closes, the answer comes after that. */
+  /** Whether a group of that name is open or opening. If it is closing, the answer comes after that. */
   async has(name: string): Promise<boolean> {
     await this.closed(name);
     return this.#entries.has(name);
@@ -38,27 +41,33 @@ export class OpenGroups {
     return handle.isClosed || this.#closing.has(handle);
   }
 
-  /** The open group, or the one that opens now. @param open starts one if there is none */
+  /**
+   * The group of that name that is open or opening.
+   * @param open starts one if there is none
+   */
   get(name: string, open: () => Promise<AnyHandle>): Promise<AnyHandle> {
     const entry = this.#entries.get(name);
     if (entry?.closing === undefined) return entry?.opened ?? this.set(name, open());
     const { handle, closing } = entry;
     const over = closing.catch(() => undefined);
-    // It stays open if it could not be left.
+    // A group whose `leave` failed stays open.
     return this.set(
       name,
       over.then(() => (handle?.isClosed === false ? handle : open())),
     );
   }
 
-  /** From now on, everybody gets this one. @param handle if it is known already */
+  /**
+   * Registers the group that all callers get under this name from now on.
+   * @param handle if it is known already
+   */
   set(name: string, opened: Promise<AnyHandle>, handle?: AnyHandle): Promise<AnyHandle> {
     const entry: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
     this.#entries.set(name, entry);
     opened.then(
       (found) => {
         entry.handle = found;
-        // It may have begun to close before it had this place.
+        // The group may have begun to close before it was registered.
         const closing = this.#closing.get(found);
         if (closing !== undefined) this.closes(found, closing);
       },
@@ -67,7 +76,7 @@ export class OpenGroups {
     return opened;
   }
 
-  /** The group closes, and has closed once the promise settles. */
+  /** Records that the group is closing. It has closed once the promise settles. */
   closes(handle: AnyHandle, closing: Promise<unknown>): void {
     const found = this.#entries.get(handle.name);
     const entry = found?.handle === handle ? found : undefined;
@@ -84,7 +93,7 @@ export class OpenGroups {
     closing.then(over, over);
   }
 
-  /** Only this place: by now, another group may have the name. */
+  /** Deletes only this entry: by now, another group may have the name. */
   #forget(name: string, entry: OpenGroup): void {
     if (this.#entries.get(name) === entry) this.#entries.delete(name);
   }

@@ -1,6 +1,6 @@
 /**
- * Groups that this device left while no member could hear it. Each runs on, hidden from the app, until a member has the
- * goodbye. Its messages are deleted as soon as a member or a keeper has them.
+ * Pending leaves: groups that this device left while no member was reachable. Each runs on, hidden from the app, until
+ * a member has the goodbye. Its messages are deleted as soon as a member or a keeper has them.
  */
 import { filter, firstValueFrom, merge, ReplaySubject } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -29,14 +29,14 @@ interface PendingLeave {
 
 export class PendingLeaves {
   readonly #port: PendingLeavesPort;
-  /** By group id. */
+  /** The pending leaves that are running, by group id. */
   readonly #running = new Map<string, PendingLeave>();
 
   constructor(port: PendingLeavesPort) {
     this.#port = port;
   }
 
-  /** Runs the saved farewells that do not run yet, and deletes those that the directory has given up. */
+  /** Starts the saved pending leaves that do not run yet, and deletes those that the directory has given up. */
   resume(): void {
     for (const { group, isGivenUp } of this.#port.directory.pendingLeaves) {
       const id = idOfGroup(group);
@@ -45,14 +45,17 @@ export class PendingLeaves {
     }
   }
 
-  /** Waits until the farewell from that group is over. @returns `false` if it still runs after that time */
+  /**
+   * Waits until the leave from that group is complete.
+   * @returns `false` if it is still pending after that time
+   */
   async ended(id: string, withinMs: number): Promise<boolean> {
     const pending = this.#running.get(id);
     if (pending !== undefined) await firstValueFrom(merge(pending.over, after(this.#port.clock, withinMs)));
     return !this.#port.directory.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
   }
 
-  /** The node closes. The farewells go on at its next start. */
+  /** Stops all pending leaves when the node closes. They resume at its next start. */
   close(): void {
     for (const { giveUp } of this.#running.values()) giveUp.next(false);
   }

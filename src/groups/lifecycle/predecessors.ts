@@ -1,4 +1,4 @@
-/** Runs the groups whose place another one takes, until it has all that they hold, and then deletes them. */
+/** Runs the predecessors of a group, which it replaces, until it has all their content, and then deletes them. */
 import { copyGroup } from './copy-group.ts';
 import { topicOf } from '../keys/credentials.ts';
 import type { Predecessor } from '../invites/directory-agent.ts';
@@ -12,12 +12,14 @@ export class Predecessors {
   readonly #directory: Directory;
   readonly #runGroup: (group: Predecessor) => Promise<GroupShell>;
 
-  /** @param name our name for the successor */
+  /** @param name the local name of the successor */
   constructor(name: string, directory: Directory, runGroup: (group: Predecessor) => Promise<GroupShell>) {
     [this.#name, this.#directory, this.#runGroup] = [name, directory, runGroup];
   }
 
-  /** Copies the predecessor into `app`, and lets the handle follow that. Closes `app` if the copy fails. */
+  /**
+   * Copies the predecessor into its successor `app`, and attaches the handle to `app`. Closes `app` if the copy fails.
+   */
   async replace(handle: AnyHandle, before: Predecessor, app: GroupShell): Promise<void> {
     const old = handle.shell ?? (await this.#run(before));
     try {
@@ -28,7 +30,7 @@ export class Predecessors {
       throw error;
     }
     await handle.followShell(app);
-    // If the node ends meanwhile, the next start does it again.
+    // If the node stops meanwhile, the next start repeats this.
     this.#forget(old, app).catch(() => undefined);
   }
 
@@ -43,7 +45,10 @@ export class Predecessors {
     return shell;
   }
 
-  /** Nobody waits for this, since it may begin while the directory is letting somebody in. */
+  /**
+   * Deletes a predecessor once it is not needed. Nobody may await this: it can begin while the directory admits a
+   * newcomer.
+   */
   async #forget(old: GroupShell, app: GroupShell): Promise<void> {
     if (app.succeeds(old)) {
       app.earlier = old;
@@ -53,7 +58,7 @@ export class Predecessors {
     await old.commandEarlier((core) => core.wipe());
     await old.command((core) => core.wipe());
     await old.close();
-    // By now, the group may have moved on.
+    // Read the record anew: the group may have been upgraded or replaced again meanwhile.
     const { before } = this.#directory.groups.get(this.#name) ?? {};
     if (before !== undefined) await this.#directory.change(this.#name, { before: without(old.name, before) });
   }

@@ -1,4 +1,6 @@
-/** The groups that run. It starts each when somebody needs it, and lets a friend's group take the place of ours. */
+/**
+ * The lifecycle of a node's groups: starts each on demand, upgrades it, and replaces a private group with a joined one.
+ */
 import { isCodeLocal } from '#platform';
 import { Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -22,10 +24,10 @@ import { OpenGroups } from './open-groups.ts';
 import type { AnyHandle } from './open-groups.ts';
 import { noGroupError } from '../api/refusal-errors.ts';
 
-/** Load this before changing anything, since a page's host may be unreachable. */
+/** Loads the code of groups. Call it before changing anything, since a page's host may be unreachable. */
 const load = /* @__PURE__ */ lazily(async () => {
   const code = await import('../group-chunk.ts');
-  // Where it costs no download, leaving and removing never wait for their code.
+  // If the code is local, load the rare calls now, so that leaving and removing never wait for their code.
   if (isCodeLocal) await code.loadRareCalls();
   return code;
 });
@@ -33,7 +35,7 @@ const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-chunk.ts'));
 type Code = Awaited<ReturnType<typeof load>>;
 
 export interface RunningPort extends GroupShellPort {
-  /** What our user wants to be called. */
+  /** The user's name. */
   readonly name: string;
   /** The protocol version of the groups that this node creates. */
   readonly groupProtocol: number;
@@ -46,11 +48,13 @@ export interface RunningPort extends GroupShellPort {
 export interface OwnDevices {
   /** The devices that are linked to this one, itself included. */
   readonly inside: readonly PeerId[];
-  /** The same with those that were removed. */
+  /** The user's devices, including those that were removed. */
   readonly all: readonly PeerId[];
-  /** Our user leaves a group with these devices. Resolves once the other devices can learn that. */
+  /** Records that the user leaves a group with these devices. Resolves once the other devices can learn that. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
-  /** The same for a private group that this device replaces with another one. */
+  /**
+   * Records that this device replaces a private group with another one. Resolves once the other devices can learn that.
+   */
   merges(name: string): Promise<void>;
 }
 
@@ -61,22 +65,22 @@ export class RunningGroups {
   readonly #directory: Directory;
   readonly #makeLink: MakeLink;
   readonly #open = new OpenGroups();
-  /** Groups that we opened for a friend, and not for the app. They keep everything until the app says how much. */
+  /** Groups that the node opened itself, and not for the app. They retain everything until the app sets a retention. */
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
-  /** Settle when a {@link visit} is over, by topic. */
+  /** The {@link visit}s in progress, by topic. */
   readonly #visits = new Map<string, Promise<unknown>>();
-  /** Settle when an {@link enter} is over, by group id. */
+  /** The calls of {@link enter} in progress, by group id. */
   readonly #entering = new Map<string, Promise<unknown>>();
-  /** Settle when a {@link upgrade} is over, by name. */
+  /** The {@link upgrade}s in progress, by local name. */
   readonly #upgrades = new Map<string, Promise<unknown>>();
   #pendingLeaves: PendingLeaves | undefined;
   /** Set by `node.me` once this device has others, or a backup. */
   own: OwnDevices | undefined;
   readonly #opened = new Subject<AnyHandle>();
-  /** Emits each handle when it begins to follow a group. */
+  /** Emits each handle once it is attached to a running group. */
   readonly opened$: Observable<AnyHandle> = this.#opened.asObservable();
-  /** Emits the handle of each group whose link our user has just accepted. */
+  /** Emits the handle of each group whose link the user has just accepted. */
   readonly accepted$: Subject<AnyHandle> = new Subject<AnyHandle>();
 
   /** @param makeLink makes a link that any member can honour */
@@ -90,12 +94,12 @@ export class RunningGroups {
     return this.#open.handles;
   }
 
-  /** Those in all open groups. */
+  /** The people of all open groups. */
   get people(): readonly Person[] {
     return this.#open.handles.flatMap(({ people }) => people);
   }
 
-  /** Goes on telling the groups that this device left while it was offline. */
+  /** Resumes the delivery of goodbyes to the groups that this device left while it was offline. */
   async resumePendingLeaves(): Promise<void> {
     if (this.#directory.pendingLeaves.length === 0) return;
     const code = await loadEnding();
@@ -114,13 +118,16 @@ export class RunningGroups {
     this.#pendingLeaves.resume();
   }
 
-  /** Waits until a member has heard that this device left that group. @returns `false` if none has by then */
+  /**
+   * Waits until a member has this device's goodbye from that group.
+   * @returns `false` if none has it by then
+   */
   async pendingLeaveEnded(id: string, withinMs: number): Promise<boolean> {
     await this.resumePendingLeaves();
     return (await this.#pendingLeaves?.ended(id, withinMs)) ?? true;
   }
 
-  /** Runs a group that has no name here yet, for as long as `look` takes. It can only be opened after that. */
+  /** Runs a group that has no local name yet, for as long as `look` takes. It can only be opened after that. */
   visit<T>(group: SavedGroup, look: (shell: GroupShell) => Promise<T>): Promise<T> {
     const topic = topicOf(group);
     const visit = async (): Promise<T> => {
@@ -136,7 +143,7 @@ export class RunningGroups {
     return visiting;
   }
 
-  /** Gives a group its name here. A link and another device of our user may both bring it, so they take turns. */
+  /** Serialises the saving of a new group by id, since a link and another device of the user may both bring it. */
   async enter<T>(id: string, save: () => Promise<T>): Promise<T> {
     while (this.#entering.has(id)) await this.#entering.get(id);
     const saved = save().finally(() => this.#entering.delete(id));
@@ -146,12 +153,12 @@ export class RunningGroups {
 
   readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
 
-  /** For a group that the app has not opened: it loses no messages that the app may want. */
+  /** The retention for a group that the app has not opened, so that it loses no messages that the app may want. */
   get #fullRetention(): Retention {
     return { messages: Number.MAX_SAFE_INTEGER, bytes: Math.floor(this.#port.limits.maxSavedBytes / 2) };
   }
 
-  /** Whether our user is in that group. */
+  /** Whether this device has a group of that name. */
   async has(name: string): Promise<boolean> {
     return (await this.#open.has(name)) || this.#directory.groups.has(name);
   }
@@ -162,8 +169,8 @@ export class RunningGroups {
   }
 
   /**
-   * Opens a group for the app, or makes it. Another caller may close it meanwhile: see {@link isEnding}.
-   * @param isKeepGiven whether the app chose `keep` itself
+   * Opens a group for the app, or creates it. Another caller may close it meanwhile: see {@link isEnding}.
+   * @param isKeepGiven whether the app chose the retention itself
    */
   async open(name: string, keep: Retention, isKeepGiven: boolean): Promise<AnyHandle> {
     if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
@@ -174,9 +181,9 @@ export class RunningGroups {
     return handle;
   }
 
-  /** Opens a group that the app may not have opened. It loses no messages by that. */
+  /** Opens an existing group for the node's own work, such as admitting a newcomer. It prunes no messages by that. */
   async openForFriends(name: string): Promise<AnyHandle> {
-    // If the group was left, an opening that fails must not take its place: the app may be making a new one.
+    // If the group was left, a failing open must not occupy its name: the app may be creating a new group under it.
     const closed = this.#open.closed(name);
     if (closed !== undefined) await closed;
     if (!this.#directory.groups.has(name)) throw noGroupError(name);
@@ -190,8 +197,8 @@ export class RunningGroups {
   }
 
   /**
-   * Gives the name to a friend's group. A group of ours that has the name, and that nobody else was ever in, comes
-   * along: the same line of code may have made it before the link was there.
+   * Saves a joined group under this name, and opens it. If a private group has the name, its content is copied over:
+   * the same line of code may have created it before the link was there.
    */
   async replace(name: string, group: SavedGroup, keep: Retention): Promise<AnyHandle> {
     await (this.#directory.groups.has(name) ? loadEnding() : load());
@@ -199,7 +206,7 @@ export class RunningGroups {
     return this.#replace(name, group, keep);
   }
 
-  /** Takes a group to that protocol version, one version at a time. Callers take turns. */
+  /** Upgrades a group to that protocol version, one version at a time. Concurrent calls run one after the other. */
   async upgrade(name: string, version: number): Promise<void> {
     while (this.#upgrades.has(name)) await this.#upgrades.get(name);
     const moving = this.#upgrade(name, Math.min(version, NEWEST_PROTOCOL)).finally(() => this.#upgrades.delete(name));
@@ -216,7 +223,7 @@ export class RunningGroups {
       await loadEnding();
       const handle = await this.openForFriends(name);
       const group = due();
-      // A group that is being left has its goodbye in this topic. One that is closing moves at its next start.
+      // A group that is being left has its goodbye in this topic. One that is closing upgrades at its next start.
       if (group === undefined || handle.isEnding) return;
       (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.retention)).release();
     }
@@ -236,7 +243,7 @@ export class RunningGroups {
         return await this.#follow(handle, keep);
       } catch (error) {
         handle.release();
-        // Nothing has changed, and the link is still good.
+        // Restore the previous record, so that nothing has changed and the link is still good.
         await this.#directory.save(name, old).catch(() => undefined);
         if (early !== undefined) void this.#open.set(name, Promise.resolve(early), early);
         throw error;
@@ -245,23 +252,26 @@ export class RunningGroups {
     return this.#open.set(name, follow(), handle);
   }
 
-  /** The user has another name. Groups that do not run learn of it here, and not only when the app opens them. */
+  /** Publishes the user's new name in all groups, also in those that the app has not opened. */
   async renamed(): Promise<void> {
     const tell = async (name: string): Promise<void> =>
       (await this.openForFriends(name)).command((core) => core.tick());
-    // One that cannot be opened, or written to, learns of it at its next start.
+    // A group that cannot be opened or written publishes the name at its next start.
     await Promise.allSettled(Array.from(this.#directory.groups.keys(), tell));
   }
 
-  /** Before {@link close}: documents save what changed. @returns `undefined` if there are none */
+  /**
+   * Lets documents save their changes. Call it before {@link close}.
+   * @returns `undefined` if there are none
+   */
   finish(): Promise<unknown> | undefined {
     const unsaved = this.#open.handles.flatMap((handle) => handle.finish() ?? []);
     return unsaved.length === 0 ? undefined : Promise.all(unsaved);
   }
 
   /**
-   * Says goodbye in all groups before this returns, so the node may refuse commands from then on. It also ends their
-   * agents.
+   * Ends all groups and their agents. Each announces that this device goes offline before this call returns, so the
+   * node may refuse commands from then on.
    */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -302,14 +312,15 @@ export class RunningGroups {
     return handle;
   }
 
-  /** Connects a handle to the group that is saved under its name. First, all of the one before it comes along. */
+  /** Attaches a handle to the group that is saved under its name, after copying the content of its predecessor. */
   async #follow(handle: AnyHandle, keep: Retention): Promise<AnyHandle> {
     const { runGroup } = await load();
     const { name } = handle;
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
     const ending = before && (await loadEnding());
-    // A directory that is letting somebody in saves nothing until this is done, so nothing here may wait for it.
+    // The directory saves nothing while it admits a newcomer, which waits for this call. So nothing here may wait for
+    // it.
     await this.#visits.get(topicOf(group));
     const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);
@@ -325,7 +336,9 @@ export class RunningGroups {
     return handle;
   }
 
-  /** Our next messages must not take the numbers of those that we lack. */
+  /**
+   * Tells the core and the app of a restore. New messages must not reuse the numbers of own ones that the copy lacks.
+   */
   async #restored(handle: AnyHandle, app: GroupShell): Promise<void> {
     await app.command((core) => core.restored());
     handle.warn({

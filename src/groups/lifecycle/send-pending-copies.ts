@@ -1,4 +1,4 @@
-/** Signs anew the messages that `bring-along.ts` has taken into another group. */
+/** Signs anew, in the group that replaced a private one, the messages that `copy-group.ts` has copied there. */
 import type { PeerId } from '../../base/ids.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { pendingCopiesIn } from './pending-copies.ts';
@@ -9,11 +9,11 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/log.ts';
 import { isSame } from '../sync/summaries.ts';
 
-/** Messages that we say in one event (our choice: a hundredth of a second). */
+/** The most messages to sign in one event (our choice: a hundredth of a second). */
 const MAX_AT_ONCE = 50;
 const MAX_BYTES_AT_ONCE: number = 256 * 1024;
 
-/** Says all that waits. Each message is said and forgotten in one commit, so it is said once. */
+/** Sends all pending copies. Each is sent and deleted in one commit, so it is sent exactly once. */
 export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise<void> {
   const waiting = [...pendingCopiesIn(group)];
   let copies: ReadonlyMap<string | undefined, Entry> | undefined;
@@ -30,7 +30,7 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
         const said = { data: copyData(data), changes, origin: core.protocol.hasOrigins ? origin : undefined };
         const copy = copies.get(origin);
         if (origin === undefined || copy === undefined) core.append(said);
-        // The device that said the copy had not heard of our edit.
+        // The device that sent the copy had not received this device's edit.
         else if (editedBy === our && copy.changes === undefined && !isSame(copy.data, data))
           core.append({ data: said.data, changes: { id: origin, isTakenBack: false } });
         core.save({ [key]: undefined });
@@ -42,7 +42,7 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
   }
 }
 
-/** By origin: the copy that a device of our user has said already, or else its take-back. */
+/** The copy that a device of the user has sent already, or else its take-back, by the hash of the original. */
 function copiesIn(
   { snapshot: all, members: { members } }: GroupCore,
   our: PeerId,

@@ -1,6 +1,7 @@
 /**
- * The topic that a group has left for a newer protocol version. The successor has the same creator and the same secret,
- * so all members find it by themselves. Statements and messages cross in one direction only: into the successor.
+ * Bridges a group's previous topic to its successor after a protocol upgrade (docs/protocol/appendix-upgrades.md). The
+ * successor has the same creator and the same secret, so all members find it by themselves. Statements and messages
+ * cross in one direction only: into the successor.
  */
 import { filter, firstValueFrom, ignoreElements } from 'rxjs';
 import type { GroupCore } from '../core/group-core.ts';
@@ -11,12 +12,13 @@ import { protocolOf } from '../protocol.ts';
 import { APP_VALUES } from '../core/saved-group.ts';
 
 /**
- * Stays in the old topic, for members who are away or have yet to update. Their statements and messages come along.
- * Resolves when the old topic can be deleted. Rejects if the successor closes before.
+ * Stays in the previous topic for members who are offline or have yet to update, and forwards their statements and
+ * messages. Resolves when that topic can be deleted. Rejects if the successor closes before.
  */
 export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell): Promise<void> {
   const brings = old.updates$.subscribe({ next: (news) => forward(news, old, successor), error: () => undefined });
-  // Members who are not pals have only the overlay of the old topic, and would never meet in the successor's.
+  // Members who are not pals know each other only from the previous topic's overlay, and would never meet in the new
+  // one.
   old.onMet = (peer) => successor.topic.seek(peer);
   old.topic.neighbours.forEach(old.onMet);
   try {
@@ -30,7 +32,7 @@ export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell):
 
 function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): void {
   const run = (shell: GroupShell, work: (core: GroupCore) => void): void =>
-    // The next start brings everything again.
+    // After a failure, the next start forwards everything again.
     void shell.command(work).catch(() => undefined);
   const hasStatements = news.type === 'all' || news.type === 'people';
   const entries = entriesIn(news, old);
@@ -38,7 +40,7 @@ function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): voi
     run(successor, (core) => core.bring(hasStatements ? old.statements : [], entries));
   // A secret may arrive after the statement that names it.
   if (hasStatements || news.type === 'sync') run(successor, (core) => core.membership.importSecrets(old.secrets));
-  // A concurrent removal may have cut the statement that this device followed, and there is no way back.
+  // A concurrent removal may have cut the `upgrade` that this device followed. It cannot go back, so it signs another.
   if (hasStatements && old.members.isUpgraded === false) run(old, (core) => core.membership.announceUpgrade());
 }
 
@@ -53,8 +55,8 @@ function hasEverybody({ members }: GroupShell): boolean {
 }
 
 /**
- * A backup from before the upgrade starts in the topic of v2, and nobody knows of it until then. So members stay there
- * with the statements, and without the content. Rejects when the successor closes.
+ * Stays in the v2 topic with the statements, and without the content. A backup from before the upgrade starts there,
+ * and no member knows of it until then. Rejects when the successor closes.
  */
 async function remainForBackups(old: GroupShell, successor: GroupShell): Promise<void> {
   await old

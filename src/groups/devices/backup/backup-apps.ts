@@ -12,9 +12,9 @@ export interface BackedUpApp {
   readonly name: string;
   /** Keys and their values in CBOR. */
   readonly saved: readonly (readonly [string, Uint8Array])[];
-  /** Wires and their times, in ms since 1970. */
+  /** Each timer's wire, and its due time in ms since 1970. */
   readonly timers: readonly (readonly [string, number])[];
-  /** For each rumor, oldest first: its id, and a byte as in the log of ids. */
+  /** The seen-set, oldest first: each rumor's id, and the byte that `packSeen` makes. */
   readonly seen: Uint8Array;
 }
 
@@ -23,7 +23,10 @@ export type PauseApp = <T>(name: string, read: () => Promise<T>) => Promise<T>;
 
 const SEEN_BYTES = ID_BYTES + 1;
 
-/** Also those that do not run. Each is read between two of its events, so it has seen exactly what it has handled. */
+/**
+ * Reads all apps, also those that do not run. Each is read between two of its events, so its seen-set matches its
+ * state.
+ */
 export async function readApps(store: Store, our: PeerId, pause: PauseApp): Promise<readonly BackedUpApp[]> {
   const apps: BackedUpApp[] = [];
   for (const name of store.agents.filter(mayBeApp)) {
@@ -37,7 +40,7 @@ export async function readApps(store: Store, our: PeerId, pause: PauseApp): Prom
   return apps;
 }
 
-/** An app that last ran under release 9ff840f has no mark. It has gossiped, or has a config. */
+/** An app that last ran under release 9ff840f has no marker. It is recognised by having gossiped, or by its config. */
 async function isApp(store: Store, name: string): Promise<boolean> {
   if (await isMarked(store, name)) return true;
   const state = await store.readAgent(name);
@@ -50,7 +53,7 @@ async function seenBy(store: Store, name: string): Promise<readonly Remembered[]
   return seen;
 }
 
-/** Rumors that wait for a proxy are for this device to pass on. Another one would publish them again. */
+/** Leaves out the rumors that wait for a proxy: only this device may pass them on, or they would be published twice. */
 function backedUp(name: string, state: SavedAgent, remembered: readonly Remembered[], our: PeerId): BackedUpApp {
   const saved = new Map(state.saved);
   const all = [...remembered];
@@ -61,7 +64,7 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
     const isHandled = (dataIn(value) as { readonly delivered?: unknown } | undefined)?.delivered === true;
     if (isHandled) all.push({ id, hops: 0, delivered: true, relayed: false });
   }
-  // Otherwise the restored device would take a choice without a version for one of its own.
+  // Saves the config's versions, or the restored device would take an unversioned choice for one of its own.
   const versions = versionsOf(choicesIn((key) => dataIn(saved.get(key)), our));
   if (saved.has(CONFIG_PATH)) saved.set(VERSIONS_KEY, encodePayload(versions));
   const seen = new Uint8Array(all.length * SEEN_BYTES);
@@ -72,7 +75,7 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
   return { name, saved: [...saved], timers: [...state.timers].filter(([wire]) => !isReserved(wire)), seen };
 }
 
-/** What restores an app. A config that it has here already stays, and is merged with that of the backup later. */
+/** The store changes that restore an app. An existing config stays, and is merged with that of the backup later. */
 export async function changesOf(store: Store, { name, saved, timers, seen }: BackedUpApp): Promise<EventChanges> {
   const [config] = await store.readValues(name, [CONFIG_PATH]);
   const remember = Array.from({ length: Math.floor(seen.length / SEEN_BYTES) }, (_, i) => ({
@@ -92,7 +95,10 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
   };
 }
 
-/** The backup's segments of calls replace those that an object has here, so the calls in those become single values. */
+/**
+ * The backup's segments of calls replace those that a replicated object has here, so this saves the calls of the
+ * replaced segments as single values.
+ */
 async function unpackedCalls(
   store: Store,
   name: string,

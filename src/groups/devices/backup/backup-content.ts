@@ -1,6 +1,6 @@
 /**
- * What a backup has: the saved values of groups and apps, friends, blocks, and the user's own files. All of it
- * comes from the disk, and goes there, so no group has to run.
+ * The content of a backup: the saved values of groups and apps, friends, blocks, and the user's own files
+ * (docs/protocol/backup.md). All of it is read from the store and written to it, so no group has to run.
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../../attachments/backed-up-files.ts';
@@ -27,34 +27,34 @@ import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import type { BackedUpApp } from './backup-apps.ts';
 import { ME } from '../me-agent.ts';
 
-/** The disk and the key of a node, which does not have to run. */
+/** The store and the identity of a node, which does not have to run. */
 export interface NodeOnDisk {
   readonly store: Store;
   readonly identity: Identity;
   readonly limits: NodeLimits;
-  /** Where the files of its groups lie. `undefined` if its database came without a directory. */
+  /** The directory that has the files of the node's groups. `undefined` if its database came without one. */
   readonly dir?: string | undefined;
-  /** Where others can dial it, if it runs. */
+  /** The addresses at which peers can dial the node, if it runs. */
   readonly addresses?: readonly string[];
-  /** Ms since 1970. */
+  /** The current time, in ms since 1970. */
   readonly nowMs: number;
 }
 
-/** By key, in CBOR. */
+/** An agent's saved values in CBOR, by key. */
 export type EncodedValues = Readonly<Record<string, Uint8Array>>;
 
 export interface BackupContent {
-  /** What the user is called. `null` if nobody has said it. */
+  /** The user's name. `null` if none was given. */
   readonly name: string | null;
-  /** The seed of the spare key. */
+  /** The seed of the spare key, which admits the restored device. */
   readonly spare: Uint8Array;
-  /** What the list of groups, `node.me` and each group have saved, by their names in the database. */
+  /** The saved values of the directory, of `node.me` and of each group, by agent name. */
   readonly saved: Readonly<Record<string, EncodedValues>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
-  /** Backups of release 9ff840f have none, and that release ignores them. */
+  /** The user's own files. Backups of release 9ff840f have none, and that release ignores the field. */
   readonly files?: BackedUpFiles | undefined;
-  /** The same holds for apps, and for the devices that the user has blocked. */
+  /** The apps, and in `blocked` the blocked devices. Release 9ff840f neither writes nor reads these fields. */
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
   /**
@@ -70,7 +70,7 @@ interface Friend {
 }
 
 const bytes = z.custom<Uint8Array>(isBytes);
-/** Not `z.record`: bundlers would put it with the rest of zod, which every page waits for, at 0.7 KB with gzip. */
+/** A record schema without `z.record`, which bundlers would add to every page's first load, at 0.7 KB with gzip. */
 const recordOf = <T>(value: z.ZodMiniType<T>): z.ZodMiniType<Record<string, T>> =>
   z.custom((all) => isRecord(all) && Object.values(all).every((one) => value.safeParse(one).success));
 const content = z.object({
@@ -97,21 +97,24 @@ const content = z.object({
 const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_PROTOCOL)), content });
 
 /**
- * Release 9ff840f would run a group of protocol v3 as one of v2, and without the group the restore would lose it
- * silently. So content with such a group has a form that makes that release ask for an update.
+ * Encodes the content. Release 9ff840f would run a v3 group as v2, and leaving the group out would lose it silently. So
+ * content with such a group has a form that makes that release ask for an update.
  */
 export function payloadOf(all: BackupContent): Uint8Array {
   const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
   return encodePayload(isAboveV2({ rules: groupProtocol }) ? { groupProtocol, content: all } : all, Infinity);
 }
 
-/** @returns `undefined` for that of a later version */
+/**
+ * Decodes the content.
+ * @returns `undefined` if a newer release wrote it in an unknown form
+ */
 export function contentOf(payload: Uint8Array): BackupContent | undefined {
   const data = dataIn(payload);
   return withNewerGroups.safeParse(data).data?.content ?? content.safeParse(data).data;
 }
 
-/** Who has saved which groups we are in. The one of all our devices is in no list that an app sees. */
+/** The agents that save lists of groups: the directory, and `node.me` for the device group, which no app sees. */
 export const GROUP_LISTS: readonly string[] = [GROUPS, ME];
 
 /** The groups in one of the {@link GROUP_LISTS}, by their keys there. */
@@ -129,21 +132,24 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
     name,
     Object.fromEntries((await store.readAgent(name))?.saved ?? []),
   ];
-  // The goodbye to a group that was left is for this device to say.
+  // Leave out pending leaves: only this device may deliver its goodbye.
   const lists = (await Promise.all(GROUP_LISTS.map(read))).map(
     ([name, list]) =>
       [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(PENDING_LEAVE)))] as const,
   );
   for (const [, list] of lists)
     for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
-  // What we wrote alone may still wait to be said in a friend's group.
+  // A predecessor may have messages that have yet to be copied into the group that replaces it.
   const topics = lists
     .flatMap(([, list]) => groupsIn(list))
     .flatMap(([, group]) => [group, ...(group.before === undefined ? [] : [group.before])]);
   return Object.fromEntries([...lists, ...(await Promise.all(topics.map((one) => read(topicOf(one)))))]);
 }
 
-/** A restored device is no member in the topic that a group has left. If the move has only begun, it repeats it. */
+/**
+ * Reduces an upgraded group to one topic, since a restored device is no member in the previous one. If the upgrade has
+ * only begun, the backup has the previous topic, and the restored device upgrades again.
+ */
 async function inOneTopic(group: SavedGroup, store: Store): Promise<SavedGroup> {
   const { before, ...rest } = group;
   if (before === undefined || idOfGroup(before) !== idOfGroup(group)) return group;
@@ -162,9 +168,9 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
 }
 
 /**
- * The address book as it will be of use in a year, with this device in it. Friends sign where they are, but only for
- * two days. So their addresses go where those are that worked. Whoever dials them checks the id.
- * @param reader whose book it will be
+ * The address book for a backup, with this device in it. It has to be useful in a year, and signed address records last
+ * only two days. So friends' addresses are saved as ones that worked: a dialler checks the peer id anyway.
+ * @param reader the device that will use the book
  */
 export async function readAddressBook(
   { store, identity, limits, addresses = [], nowMs }: NodeOnDisk,
@@ -186,7 +192,7 @@ export async function readAddressBook(
   return book.toBytes();
 }
 
-/** Everything in one commit. */
+/** Writes restored content to the store, in one commit. */
 export async function writeContent(
   device: NodeOnDisk,
   { saved, pals, book, blocked = [] }: Omit<BackupContent, 'name' | 'spare' | 'files' | 'apps'>,
@@ -207,7 +213,7 @@ export async function writeContent(
   await Promise.all(written);
 }
 
-/** What a node has saved once its user has added and blocked these. */
+/** The values that the pals agent would save if the user had added and blocked these peers. */
 function palsOf(
   { store, identity, limits, nowMs }: NodeOnDisk,
   pals: readonly Friend[],

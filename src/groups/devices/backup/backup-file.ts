@@ -1,5 +1,5 @@
 /**
- * The file of a backup: its content, sealed with the words.
+ * The backup file format: the content, encrypted with a passphrase of six words (docs/protocol/backup.md).
  *
  *     hearsay-backup-1\n · salt 16 · ChaCha20-Poly1305 of the content · SHA-256 of all before 32
  *
@@ -17,10 +17,10 @@ const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 const CIPHERTEXT_AT: number = HEAD.length + SALT_BYTES;
 const NONCE = new Uint8Array(12);
-/** 128 MiB and half a second for each guess: OWASP's first choice. */
+/** The scrypt cost, as log2 of N. It takes 128 MiB and half a second for each guess: OWASP's first choice. */
 const LOG2_COST = 17;
 
-/** Also one of another realm, such as a frame. */
+/** Unlike `instanceof`, this also accepts an `ArrayBuffer` of another realm, such as a frame. */
 function isArrayBuffer(data: unknown): data is ArrayBuffer {
   return Object.prototype.toString.call(data) === '[object ArrayBuffer]';
 }
@@ -32,7 +32,10 @@ export async function encryptBackup(content: Uint8Array, words: string): Promise
   return concat([file, primitives().sha256(file)]);
 }
 
-/** A browser reads a file as an `ArrayBuffer`. @throws HearsayError `HEARSAY_BAD_BACKUP` for anything but bytes */
+/**
+ * Accepts a `Uint8Array`, or the `ArrayBuffer` as which a browser reads a file.
+ * @throws HearsayError `HEARSAY_BAD_BACKUP` for anything else
+ */
 export function bytesOf(data: unknown): Uint8Array {
   if (isBytes(data)) return data;
   if (isArrayBuffer(data)) return new Uint8Array(data);
@@ -42,7 +45,10 @@ export function bytesOf(data: unknown): Uint8Array {
   );
 }
 
-/** Looks whether the file is whole, which takes no words. @throws HearsayError `HEARSAY_BAD_BACKUP` */
+/**
+ * Checks the file's header and checksum, which needs no passphrase.
+ * @throws HearsayError `HEARSAY_BAD_BACKUP`
+ */
 export function checkBackup(data: Uint8Array): void {
   const version = /^hearsay-backup-(\d{1,9})\n/.exec(String.fromCharCode(...bytesOf(data).subarray(0, 32)))?.[1];
   if (!version) throw badBackup('data', 'This file is no backup of hearsay.');
@@ -53,7 +59,11 @@ export function checkBackup(data: Uint8Array): void {
     throw badBackup('data', 'This backup is damaged: a part of the file is missing, or was changed. Use another copy.');
 }
 
-/** @param typed the words, as somebody typed them @throws HearsayError `HEARSAY_BAD_BACKUP` */
+/**
+ * Decrypts a backup file.
+ * @param typed the six words, as the user typed them
+ * @throws HearsayError `HEARSAY_BAD_BACKUP`
+ */
 export async function decryptBackup(data: Uint8Array, typed: string): Promise<Uint8Array> {
   checkBackup(data);
   const key = await keyOf(await readWords(typed), data.subarray(HEAD.length, CIPHERTEXT_AT));

@@ -1,12 +1,12 @@
 /**
- * The six words that open a backup. hearsay makes them: with those that people choose themselves, a thief of the file
- * would soon be in.
+ * The passphrase of a backup: six random words from the English BIP 39 list. hearsay generates them, since a thief of
+ * the file would soon guess words that people choose themselves.
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { lazily } from '../../../base/util/lazy-import.ts';
 
-/** 66 bits. With 100 cores and half a second for each guess, that is ten billion years. */
+/** Six words have 66 bits. With 100 cores and half a second for each guess, trying all takes ten billion years. */
 const COUNT = 6;
 const ORDINALS = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'];
 
@@ -26,13 +26,14 @@ const loadList = /* @__PURE__ */ lazily(() =>
 export async function makeWords(): Promise<string> {
   const list = await loadList();
   const random = primitives().randomBytes(2 * COUNT);
-  // The list has 2,048 words, so none is more likely than another.
+  // The list has 2,048 words, which divides 65,536, so the remainder has no bias.
   return ORDINALS.map((_, i) => list[(random[2 * i]! * 256 + random[2 * i + 1]!) % list.length]).join(' ');
 }
 
 /**
- * The words as {@link makeWords} wrote them. People type them in capitals, on several lines, or with numbers.
- * @throws HearsayError `HEARSAY_BAD_BACKUP`. It never shows a word
+ * Normalises a typed passphrase to the form of {@link makeWords}. People type it in capitals, on several lines, or with
+ * numbers.
+ * @throws HearsayError `HEARSAY_BAD_BACKUP`, whose message never has one of the words
  */
 export async function readWords(typed: string): Promise<string> {
   const list = await loadList();

@@ -1,8 +1,10 @@
 /**
- * Backups: all that a device has of its groups, friends and apps, and its user's files, sealed, with a spare key.
+ * Makes and restores backups: an encrypted copy of a device's groups, friends, apps and own files, with a spare key
+ * (docs/protocol/backup.md).
  *
- * The device signs that the spare key is another device of the same person. Nobody sees that until somebody opens the
- * file. Then the spare key lets in a new device. So no device of the person has to be left, and none has to be online.
+ * The device signs a grant that makes the spare key another device of the same person. No member sees that grant until
+ * the file is restored. Then the spare key admits the new device. So no device of the person has to be left, and none
+ * has to be online.
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -43,31 +45,34 @@ import { writeName } from '../user-name.ts';
 export interface Backup {
   /** The content of the file. */
   readonly data: Uint8Array;
-  /** The six words that open it. Capitals, spaces and ends of lines do not matter. */
+  /** The six words that open the file. Capitals, spaces and ends of lines do not matter. */
   readonly words: string;
-  /** Your own files that it does not hold. A backup holds 64 MiB of them, and no files of others. */
+  /** Your own files that the backup does not hold. It holds up to 64 MiB of them, and no files of others. */
   readonly leftOut?: readonly LeftOutFile[];
 }
 
 export interface MadeBackup extends Required<Backup> {
   /**
-   * What the device has signed for the spare key, as ids by group. Nobody has seen it, so whoever removes the device
-   * has to name it, or the backup ends, too.
+   * The ids of the spare key's grants, by group id. No member has seen them, so a removal of this device has to keep
+   * them by id, or the backup ends, too.
    */
   readonly unseen: BackupGrants;
 }
 
 export type BackupGrants = Readonly<Record<string, string>>;
 
-/** The backup that it began with. */
+/** The store's meta key for the hash of the backup from which this device was restored. */
 const RESTORED_FROM_KEY = 'backup';
 const MEMBERSHIP_LOG_KEY = 'roll';
-/** The name of a spare key, which nobody sees. */
+/** The name in a spare key's grants, which no app shows. */
 const SPARE_KEY_NAME = 'backup';
-/** These belong to the device that saved them. */
+/** Saved values of a group that belong to one device, and so are not restored. */
 const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_EPHEMERAL, MAILBOX_SECRET];
 
-/** @param name what the user is called, if somebody has said so */
+/**
+ * Makes a backup with a new spare key and passphrase.
+ * @param name the user's name, if one was given
+ */
 export async function makeBackup(
   device: NodeOnDisk,
   name: string | undefined,
@@ -105,7 +110,7 @@ async function loadRules(saved: BackupContent['saved']): Promise<void> {
   for (const [, group] of GROUP_LISTS.flatMap((list) => groupsIn(saved[list]))) await protocolOf(group).load?.();
 }
 
-/** The groups that an app sees. */
+/** The groups that an app sees, in the form that the backup of files needs. */
 function onDisk(saved: BackupContent['saved'], our: PeerId): readonly GroupOnDisk[] {
   return groupsIn(saved[GROUPS]).map(([key, credentials]) => ({
     name: key.slice(GROUP.length),
@@ -118,7 +123,7 @@ function onDisk(saved: BackupContent['saved'], our: PeerId): readonly GroupOnDis
 /**
  * Makes a node that has not started yet a new device of the person who made the backup. If this file made it already,
  * nothing happens.
- * @param given what the app calls its user
+ * @param given the name that the app gives its user
  * @throws HearsayError `HEARSAY_BAD_BACKUP`, `HEARSAY_STORE_FAILED`, `HEARSAY_BAD_CONFIG` if the node has groups or
  *   friends of its own
  */
@@ -141,7 +146,7 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
   const spare = identityFromSeed(content.spare);
   await loadRules(content.saved);
   const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE_KEY_NAME, device);
-  // Ahead of the commit: after a crash or a full disk, the next start does all of it again.
+  // Files go ahead of the commit: after a crash or a full disk, the next start repeats the whole restore.
   if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
   const apps = await Promise.all((content.apps ?? []).map((app) => changesOf(store, app)));
   for (const { agent } of apps) markApp(store, agent);
@@ -152,8 +157,8 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
 }
 
 /**
- * Lets a device into all groups. Whatever belongs to another one alone stays out.
- * @returns also the id of what `by` says about the device in each group
+ * Admits a device to all saved groups, and drops the values that belong to the previous device alone.
+ * @returns the new values and, by group id, the id of the grant that `by` signed
  */
 function withDevice(
   saved: BackupContent['saved'],
@@ -175,7 +180,7 @@ function withDevice(
       const next: SavedGroup = {
         ...group,
         person: members.get(by.id)?.person ?? group.person ?? by.id,
-        // Somebody restores a device with its own key, so there may be messages of its own that it lacks.
+        // A device that is restored under its former identity may lack messages of its own.
         isRestored: members.has(device.id),
       };
       list[key] = encodePayload(next);

@@ -1,4 +1,6 @@
-/** Lets a device into a group that does not run, by the word of another one of the same person. Pure. */
+/**
+ * Admits a device to a group that is not running, by a grant from another device of the same person. Backups use it.
+ */
 import { concat } from '../../../base/util/concat.ts';
 import { contextOf } from '../../keys/credentials.ts';
 import type { GroupCredentials } from '../../keys/credentials.ts';
@@ -8,7 +10,7 @@ import { signed } from '../../keys/group-crypto.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Identity } from '../../../transport/identity.ts';
 
-/** The members of a group, as one of them sees them. @param roll what members have signed */
+/** Evaluates a saved membership log, as the device `our` sees it. */
 export function membersOf(group: GroupCredentials, our: PeerId, statements: readonly Uint8Array[]): MembershipLog {
   const members = protocolOf(group).membership(our, group.creator);
   members.merge(statements);
@@ -16,9 +18,10 @@ export function membersOf(group: GroupCredentials, our: PeerId, statements: read
 }
 
 /**
- * @param by who is in, or nothing happens
- * @param name for the device, until it says one itself
- * @returns what members have signed, and what these two have to say
+ * Signs the new device's grant and its `agree`.
+ * @param by a member. Otherwise nothing is signed
+ * @param name for the device, until it signs a profile
+ * @returns the given statements, followed by the new ones
  */
 export function admitOffline(
   statements: readonly Uint8Array[],
@@ -35,7 +38,7 @@ export function admitOffline(
   if (!inside.isIn(by.id) || inside.isIn(device.id)) return statements;
   const { person } = inside.members.get(by.id)!;
   const added = [...statements, ...Array.from(inside.admit(device.id, true, name, nowMs), (one) => signBy(by, one))];
-  // First it agrees to be a device of that person. A node says the rest itself.
+  // Only the first statement, the `agree`, is signed here. A running node signs its profile itself.
   const [agreement] = membersOf(group, device.id, added).introduce({ person, name }, nowMs, () => new Uint8Array(32));
   return agreement === undefined ? added : [...added, signBy(device, agreement)];
 }

@@ -1,7 +1,8 @@
 /**
- * The member's side of a link that any member can honour. A newcomer pokes the agent `groups` with what it has to
- * show, and then asks for its standing: an offer of free keys, the welcome, or a refusal. Only the poke changes
- * anything, so a newcomer can ask again after a lost answer.
+ * The member's side of an any-member link: an invite that works while the inviter is offline (docs/protocol/joining.md,
+ * "The exchange"). A newcomer pokes the agent `groups` with a request, and then subscribes for the answer: an offer of
+ * free link keys, the welcome, or a refusal. Only the poke changes anything, so a newcomer can ask again after a lost
+ * answer.
  */
 import { fact, refuse } from '../../../base/agent.ts';
 import type { Effect } from '../../../base/agent.ts';
@@ -21,7 +22,7 @@ import type { KeyGrant } from './link-statements.ts';
 
 /** How long a member waits for others who may know that a link has ended, in ms (our choice). */
 const CATCH_UP_MS = 1_000;
-/** It waits at most once in this time, in ms, since newcomers take turns and the wait holds up all of them. */
+/** The least time between two such waits, in ms: newcomers are served one at a time, so a wait holds up all of them. */
 const CATCH_UP_EVERY_MS = 10_000;
 const SIGNATURE_BYTES = 64;
 
@@ -33,7 +34,7 @@ interface Found {
 export class Admission {
   readonly #port: AnyMemberLinkPort;
   readonly #changed: (handle: AnyHandle) => Promise<void>;
-  /** When we last began to wait for the other members of each group. */
+  /** When this node last began to wait for the other members of each group. */
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
   /** @param changed called before a device gets the welcome. It never rejects */
@@ -41,7 +42,9 @@ export class Admission {
     [this.#port, this.#changed] = [port, changed];
   }
 
-  /** Merges what is valid, and ignores the rest: the answer that follows says why. */
+  /**
+   * Handles a newcomer's poke: merges what is valid, and ignores the rest. The answer that follows gives the reason.
+   */
   async receive(from: PeerId, data: unknown): Promise<void> {
     const request = (data ?? {}) as { readonly [Field in keyof LinkRequest]?: unknown };
     const { group, link } = request;
@@ -52,7 +55,10 @@ export class Admission {
     await found.handle.command((core) => this.#admit(core, found, from, link, request));
   }
 
-  /** @param path `/link/<group id>/<hash of the token>/<places>/<newest protocol version of the newcomer>` */
+  /**
+   * Answers a newcomer's subscription.
+   * @param path `/link/<group id>/<hash of the token>/<number of uses>/<newest protocol version of the newcomer>`
+   */
   async answer(from: PeerId, path: string): Promise<Effect> {
     const [, , id = '', link = '', places, version] = path.split('/');
     const found = await this.#open(id);
@@ -78,7 +84,7 @@ export class Admission {
     return fact([], 'link', { name, id, context: contextFor(saved, offer[0]!), grants } satisfies Offer);
   }
 
-  /** Only members and holders of a link know the id of a group. */
+  /** Opens the group with this id. Only members and holders of a link know the id. */
   async #open(id: unknown): Promise<Found | undefined> {
     const { directory, running } = this.#port;
     const name = directory.nameOf((group) => idOfGroup(group) === id);
@@ -99,7 +105,7 @@ export class Admission {
     await handle.command((core) => core.members.has(grant.id) || core.bring([grant.signed], []));
   }
 
-  /** The member rebuilds both statements, so they can only admit the device at the other end of this link. */
+  /** Admits a newcomer. The member rebuilds both statements, so they can only admit the device that sent the poke. */
   #admit(
     core: GroupCore,
     found: Found,
@@ -123,7 +129,7 @@ export class Admission {
   }
 }
 
-/** A key signs under the protocol version of its grant, which may be from before an upgrade. */
+/** The signing context of a link key: that of its grant's protocol version, which may be from before an upgrade. */
 function contextFor(group: SavedGroup, { signed }: KeyGrant): Uint8Array {
   return contextsOf(group).find((context) => hasValidSignature([context], signed)) ?? contextOf(group);
 }

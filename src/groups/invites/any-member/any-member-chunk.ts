@@ -1,11 +1,14 @@
-/** The code-splitting entry for links that any member can honour: loaded on demand, when a node first meets one. */
+/**
+ * The code-splitting entry for any-member links, which work while the inviter is offline: loaded when a node first
+ * meets one.
+ */
 import type { Invite } from '../../../pals/invite-link.ts';
 import { Admission } from './admission.ts';
 import { LinkRedeemer } from './link-redeemer.ts';
 import type { AnyMemberLinkPort } from './link-port.ts';
 import { OwnLinks } from './own-links.ts';
 
-/** The three sides of such a link, for one node. */
+/** One node's three parts in any-member links: as the inviter, as an admitting member, and as a newcomer. */
 export class AnyMemberLinks {
   readonly own: OwnLinks;
   readonly admission: Admission;
@@ -20,7 +23,10 @@ export class AnyMemberLinks {
     });
   }
 
-  /** @throws HearsayError `HEARSAY_BAD_INVITE` */
+  /**
+   * The newcomer's side of one link.
+   * @throws HearsayError `HEARSAY_BAD_INVITE`
+   */
   redeemerOf(link: string, invite: Invite): LinkRedeemer {
     return new LinkRedeemer(link, invite, this.#port);
   }

@@ -1,6 +1,7 @@
 /**
- * The part of an invite that lets any member honour it, and the keys that follow from the invite's token. It holds no
- * secret of the group. `pals/invite-link.ts` has the rest of the link. Pure.
+ * Encodes and decodes the part of an invite that lets any member honour it, and derives the link keys from its token
+ * (docs/protocol/joining.md, "The link"). That part holds no secret of the group. `pals/invite-link.ts` has the rest of
+ * the link.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -18,29 +19,32 @@ import type { PeerContact } from '../directory-agent.ts';
 import { bytesOf } from './link-statements.ts';
 
 export interface GroupPart {
-  /** See `idOfGroup`. */
+  /** The group id: see `idOfGroup`. */
   readonly id: string;
   /** The group's protocol version. */
   readonly rules: number;
   readonly places: number;
-  /** The signed grant of the first key, for members who have not heard from the inviter since. */
+  /** The signed grant of the first link key, for members who have not synchronised with the inviter since. */
   readonly grant: Uint8Array;
   readonly isGuest: boolean;
   /** The devices to ask, each with at least one address. */
   readonly members: readonly PeerContact[];
 }
 
-/** Devices that a link names, the inviter included (our choice). */
+/** The most devices that a link names, the inviter included (our choice). */
 export const MAX_CONTACTS = 5;
-/** Their ids and addresses, in bytes (our choice: the link then fits a QR code that a phone can read). */
+/**
+ * The most bytes for the ids and addresses of contacts (our choice: the link then fits a QR code that a phone can
+ * read).
+ */
 const MAX_CONTACT_BYTES = 800;
-/** The same as in an address record. */
+/** The most addresses of one contact, as in an address record. */
 const MAX_ADDRESSES = 8;
-/** The most that a payload adds to an item. */
+/** The most bytes that CBOR adds to an item. */
 const HEAD_BYTES = 3;
 const KEY_DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/2 link key\0');
 
-/** The keys of a link, one for each place. */
+/** Derives the keys of a link, one for each use. */
 export function keysFrom(token: Uint8Array, places: number): readonly Identity[] {
   return Array.from({ length: places }, (_, index) =>
     identityFromSeed(primitives().sha256(concat([KEY_DOMAIN, token, Uint8Array.of(index)]))),
@@ -69,13 +73,16 @@ export function contactsAmong(candidates: readonly PeerContact[]): readonly Peer
   return contacts.flatMap(({ id, addresses }) => (addresses.length === 0 ? [] : { id, addresses }));
 }
 
-/** @returns two fields of the invite. Every invite has `addresses`, so they are those of the first member */
+/** Encodes the group's part as two fields of the invite. Every invite has `addresses`, which are the first member's. */
 export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite, 'addresses' | 'group'> {
   const list = members.map((one, i) => [bytesOf(one.id), ...(i === 0 ? [] : one.addresses)]);
   return { addresses: members[0]?.addresses ?? [], group: { id: bytesOf(id), members: list, ...rest } };
 }
 
-/** @throws HearsayError `HEARSAY_BAD_INVITE` */
+/**
+ * Decodes the group's part of an invite.
+ * @throws HearsayError `HEARSAY_BAD_INVITE`
+ */
 export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | 'group'>): GroupPart {
   const { id, rules, places, grant, isGuest, members } = (group ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof rules === 'number' && !isSpoken({ rules }))
@@ -83,7 +90,7 @@ export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | '
   const list: readonly unknown[] = Array.isArray(members) ? members.slice(0, MAX_CONTACTS) : [];
   const contacts = list.flatMap((one, i): readonly PeerContact[] => {
     const [key, ...told] = Array.isArray(one) ? (one as readonly unknown[]) : [];
-    // A later version may have other forms of addresses.
+    // Skip addresses in unknown forms, which a future release may write.
     const known = told.slice(0, MAX_ADDRESSES).filter((each): each is string => typeof each === 'string');
     const at = i === 0 ? addresses : known.filter(isAddress);
     return isBytes(key) && key.length === ID_BYTES && at.length > 0 ? [{ id: peerIdOf(key), addresses: at }] : [];

@@ -1,15 +1,18 @@
-/** Reads the state of links that any member can honour from the membership log, and decides about them. Pure. */
+/**
+ * Reads the state of any-member links from the membership log, and decides which link keys can still admit somebody
+ * (docs/protocol/joining.md, "At any member"). Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Grant } from '../../membership/grants.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import { keyGrantIn } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
-/** One place of a link. */
+/** A link key, which stands for one use of a link. */
 export interface LinkKey extends KeyGrant {
-  /** `undefined` if the grant does not count: the inviter is out, or had no room. */
+  /** The key's evaluated grant. `undefined` if it does not count: the inviter is out, or had no room. */
   readonly grant: Grant | undefined;
-  /** The devices that it has admitted: one, unless somebody cheats. */
+  /** The devices that the key has admitted: at most one, unless somebody cheats. */
   readonly users: readonly PeerId[];
 }
 
@@ -20,10 +23,10 @@ export type LinkRefusal =
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** How long after its expiry a link may still be honoured: the clocks of linked nodes differ by at most this much. */
 const SKEW_MS: number = DAY_MS;
-/** How long an inviter waits to hear of the uses of an expired link, unless it needs the room (our choice). */
+/** How long an inviter waits to learn of the uses of an expired link, in ms, unless it needs the room (our choice). */
 export const GRACE_MS: number = 14 * DAY_MS;
 
-/** By the list of grants, which is another object after each change of the log. */
+/** Caches {@link keysIn} by the list of grants, which is a new object after each change of the log. */
 const cache = new WeakMap<readonly Grant[], readonly LinkKey[]>();
 
 /** The keys of all links, also those that have ended. */
@@ -47,14 +50,14 @@ export function isOpen({ grant }: LinkKey): boolean {
   return grant?.isOpen === true;
 }
 
-/** The keys of one link that can admit somebody, whatever the time is. */
+/** The keys of one link that can admit somebody, regardless of their expiry. */
 export function freeKeys(members: MembershipLog, link: string): readonly LinkKey[] {
   if (hasRemovedUser(members, link)) return [];
   const isBacked = ({ inviter }: LinkKey): boolean => members.mayRead(inviter) && mayInvite(members, inviter);
   return keysOf(members, link).filter((key) => isOpen(key) && key.users.length === 0 && isBacked(key));
 }
 
-/** A key has the rights that its inviter has now. */
+/** Whether the inviter's current role allows inviting. A link key has no more rights than its inviter. */
 function mayInvite({ roles }: MembershipLog, inviter: PeerId): boolean {
   const role = roles?.roleOf(inviter);
   return role === 'member' ? roles!.inviters === 'members' : role !== 'reader';
@@ -64,14 +67,14 @@ export function keysOf(members: MembershipLog, link: string): readonly LinkKey[]
   return keysIn(members).filter((key) => key.link === link);
 }
 
-/** A person who came by a link and was removed still has it, so it admits nobody else. */
+/** Whether a user of the link was removed. That person still holds the link, so it admits nobody else. */
 function hasRemovedUser(members: MembershipLog, link: string): boolean {
   return keysOf(members, link).some(({ users }) => users.some((device) => members.isRemoved(device)));
 }
 
 /**
- * @param places how many keys the link has. This member may not have heard of all
- * @returns the keys that this member honours now, or why there are none
+ * The keys of a link that this member honours now, or the reason why there are none.
+ * @param places how many keys the link has. This member may not have received all their grants
  */
 export function offerOf(
   members: MembershipLog,
@@ -91,12 +94,12 @@ export function offerOf(
   return unused.some(({ grant }) => grant?.isOpen === false) ? 'withdrawn' : 'unknown-link';
 }
 
-/** The open keys that were signed by this device's person, or with `orBelow` all that it may end. */
+/** The open link keys that this device's person granted, or with `orBelow` all that it has the authority to end. */
 export function keysUnder(members: MembershipLog, our: PeerId, orBelow: boolean): readonly LinkKey[] {
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
   const isAbove = (grant: Grant | undefined): boolean =>
     grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
-  // Without roles, the right follows from who admitted whom, and `mayRemove` knows only members.
+  // Without roles, the authority follows from who admitted whom, and `mayRemove` knows only members.
   const mayEnd = ({ key, grant }: LinkKey): boolean =>
     members.roles === undefined ? isAbove(grant) : members.mayRemove(key);
   return keysIn(members).filter(
@@ -109,8 +112,8 @@ export function withRemovedUser(members: MembershipLog, keys: readonly LinkKey[]
 }
 
 /**
- * The keys that no member honours any more, and that still take a place. Ending a key also ends an admission that the
- * signer has not heard of, so a patient signer waits for {@link GRACE_MS}.
+ * The keys that no member honours any more, and that still count towards the limits. Ending a key also ends an
+ * admission that the signer has not received, so a patient signer waits for {@link GRACE_MS}.
  */
 export function expired(keys: readonly LinkKey[], nowMs: number, isPatient: boolean): readonly LinkKey[] {
   return keys.filter(({ expiresMs }) => expiresMs + (isPatient ? GRACE_MS : SKEW_MS) <= nowMs);

@@ -1,4 +1,4 @@
-/** The parts of a node that links need, and the messages between a newcomer and a member. Types only. */
+/** The parts of a node that any-member links need, and the messages between a newcomer and a member. Types only. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { InvitedTo, GroupWelcome } from '../directory-agent.ts';
 import type { Directory } from '../directory.ts';
@@ -11,13 +11,12 @@ export interface AnyMemberLinkPort {
   readonly running: RunningGroups;
 }
 
-/** The poke that precedes each question of a newcomer. It has `grant`, or the other three fields. */
+/** The poke that precedes each question of a newcomer. It has either `grant`, or `key`, `name` and `signatures`. */
 export interface LinkRequest {
-  /** The group's id. */
   readonly group: string;
   /** The hash of the link's token. */
   readonly link: string;
-  /** The grant that the link carries. */
+  /** The signed grant of the first link key, from the link. */
   readonly grant?: Uint8Array;
   /** The key that the newcomer has chosen, the newcomer's name, and the key's signatures of the two statements. */
   readonly key?: PeerId;
@@ -27,13 +26,13 @@ export interface LinkRequest {
 
 /** A member's answer to a device that is not in the group. */
 export interface Offer extends InvitedTo {
-  /** Stands before everything that is signed in the group. It is a hash, and no secret. */
+  /** The group's signing context for statements. It is a hash, and no secret. */
   readonly context: Uint8Array;
   /** The signed grants of the keys that can still admit somebody. */
   readonly grants: readonly Uint8Array[];
 }
 
-/** A member's answer to a device that is in. */
+/** A member's answer to a device that is in the group. */
 export interface Admitted extends InvitedTo {
   readonly welcome: GroupWelcome;
   /** Whether this link admitted the device. Otherwise it was a member before. */

@@ -1,6 +1,6 @@
 /**
- * The newcomer's side of a link that any member can honour. It dials all members that the link names, and asks them in
- * the order in which they answer, until one admits it or knows that the link has ended.
+ * The newcomer's side of an any-member link (docs/protocol/joining.md, "The exchange"). It dials all members that the
+ * link names, and asks them in the order in which they connect, until one admits it or knows that the link has ended.
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -23,7 +23,7 @@ import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './link-por
 import { keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
-/** Links whose attempts a node remembers, the newest (our choice: more than somebody tries at a time). */
+/** The most links whose last attempt a node remembers (our choice: more than somebody tries at a time). */
 const MAX_ATTEMPTS = 16;
 
 /** A member's answer, of which only `name` and `id` have been checked. */
@@ -39,7 +39,9 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
     'This group needs a newer version than yours. Update hearsay, then use the same link again.',
   ],
 };
-/** After these refusals we ask nobody else. A member who has not heard yet would admit us only to see it undone. */
+/**
+ * After these refusals the newcomer asks nobody else. A member with a stale log would admit it only to see that undone.
+ */
 const FINAL: ReadonlySet<unknown> = new Set([
   'invite-used',
   'withdrawn',
@@ -59,7 +61,10 @@ export class LinkRedeemer implements JoinRoute {
   readonly #link: string;
   readonly #port: AnyMemberLinkPort;
 
-  /** @param invite the content of the link @throws HearsayError `HEARSAY_BAD_INVITE` */
+  /**
+   * @param invite the parsed link
+   * @throws HearsayError `HEARSAY_BAD_INVITE`
+   */
   constructor(text: string, invite: Invite, port: AnyMemberLinkPort) {
     [this.#text, this.#port] = [text, port];
     this.#invite = invite;
@@ -73,7 +78,7 @@ export class LinkRedeemer implements JoinRoute {
     return this.#atAnyMember((member) => this.#ask(member, { grant: this.#part.grant }));
   }
 
-  /** The link is used with the welcome. */
+  /** Does nothing: an any-member link is used up by {@link welcome}. */
   redeem(): Promise<void> {
     return Promise.resolve();
   }
@@ -83,7 +88,7 @@ export class LinkRedeemer implements JoinRoute {
     const { welcome, isUser, member } = await this.#atAnyMember((one) => this.#enterAt(one));
     const invitedBy = this.#part.members.find(({ id }) => id === inviter && id !== member.id);
     this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }) };
-    // The inviter adds us when it hears that we came.
+    // The inviter adds this node as a pal when it receives the admission.
     if (isUser && !this.#part.isGuest) await this.#port.node.pals.meet(inviter);
     return welcome;
   }
@@ -92,7 +97,8 @@ export class LinkRedeemer implements JoinRoute {
     const keys = keysFrom(this.#invite.token, this.#part.places);
     const tried = new Set<string>();
     let answer = await this.#ask(member, { grant: this.#part.grant });
-    // Another newcomer may take the key that we chose. If that key is offered again, the member could not admit us.
+    // Another newcomer may take the chosen key. If a tried key is offered again, the member could not admit this
+    // device.
     while (answer.welcome === undefined) {
       const { context, grants } = answer;
       const offered = isBytes(context) && Array.isArray(grants) ? this.#verified(context, grants) : [];
@@ -111,7 +117,10 @@ export class LinkRedeemer implements JoinRoute {
     return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member };
   }
 
-  /** A member who made up a grant could have us sign two goodbyes for one key, which ends our admission. */
+  /**
+   * The offered grants that the inviter signed. With a forged grant, a member could make this device sign two goodbyes
+   * for one key, which would end its admission.
+   */
   #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
     return grants
       .slice(0, this.#part.places)
@@ -120,9 +129,9 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Two newcomers who use one key at two members are both out. So each member of the link has keys that come first
-   * there. Key 0 is not among the inviter's, since other members may know no other. The key of an earlier attempt
-   * comes before all, since that attempt may have worked.
+   * Chooses a link key. Two newcomers who use one key at two members are both out, so each member that the link names
+   * has keys that are preferred there. Key 0 is not among the inviter's, since other members may know no other. The key
+   * of an earlier attempt comes before all, since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places } = this.#part;
@@ -140,7 +149,8 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Saves what we are about to sign, so that an attempt after a crash or a rename signs the same bytes.
+   * Saves the key and the name that this device is about to sign, so that an attempt after a crash or a rename signs
+   * the same bytes.
    * @returns the name to sign
    */
   async #noteAttempt({ id: key }: Identity): Promise<string> {
@@ -198,11 +208,14 @@ function isLocal({ code }: HearsayError): boolean {
   return code === 'HEARSAY_STORE_FAILED' || code === 'HEARSAY_CLOSED';
 }
 
-/** @param errors one for each member, in the order in which they came */
+/**
+ * The error for a join that no member has served.
+ * @param errors one for each member, in the order in which they came
+ */
 function nobodyError(errors: readonly HearsayError[]): HearsayError {
   const refusal = errors.find(({ field, value }) => field === 'link' && value !== 'unreachable');
   const isSilent = ({ code }: HearsayError): boolean => code === 'HEARSAY_UNREACHABLE';
-  // Another network, another password or a wrong clock keeps us from all members alike.
+  // Another network, another password or a wrong clock fails at all members alike, so the first error says it best.
   if (refusal === undefined && errors.length > 0 && !errors.some(isSilent)) return errors[0]!;
   const why =
     refusal === undefined

@@ -1,6 +1,7 @@
 /**
- * The statements behind a link that any member can honour, in the encodings of group protocol v2 and v3. Each place of
- * a link is a key with a grant of its own. A key admits one device, and ends itself with a goodbye. Pure.
+ * The membership statements behind an any-member link, in the encodings of group protocol v2 and v3
+ * (docs/protocol/joining.md, "Statements"). Each use of a link is a key with a grant of its own. A key admits one
+ * device, and ends itself with a goodbye. Sans-I/O.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -26,19 +27,22 @@ export interface KeyGrant {
   readonly link: string;
   readonly expiresMs: number;
   readonly count: number;
-  /** Set in v3, where every `add` names a reign, and ids are 32 bytes and no text. */
+  /** Set in v3, where every `add` names a reign, and ids are 32 bytes in place of hex text. */
   readonly reign: Uint8Array | undefined;
   readonly signed: Uint8Array;
 }
 
-/** An `add` needs a name. No member shows that of a key. */
+/** An `add` needs a name. No member shows that of a link key. */
 const KEY_NAME = 'link';
-/** Far more than a grant has, in bytes. Longer statements are not decoded. */
+/** The size limit of a link key's grant, in bytes: far more than one needs. Longer statements are not decoded. */
 const MAX_GRANT_BYTES = 1_024;
-/** Grants that one removal can end in v2. In v3 it ends one. */
+/** The most grants that one removal can end in v2. In v3 it ends one. */
 const MAX_ENDS = 64;
 
-/** Check the signature as well. @returns `undefined` for any other statement, and for garbage */
+/**
+ * Decodes the grant of a link key, without verifying its signature.
+ * @returns `undefined` for any other statement, and for malformed bytes
+ */
 export function keyGrantIn(bytes: unknown): KeyGrant | undefined {
   if (!isBytes(bytes) || bytes.length > MAX_GRANT_BYTES) return undefined;
   const body = (bodyOf(bytes) ?? {}) as Readonly<Record<string, unknown>>;
@@ -59,7 +63,7 @@ export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms,
 /**
  * The two statements by which a key admits a device: an `add`, and the key's goodbye. The same arguments give the same
  * bytes, so a second attempt is no second use, and a member can rebuild both from their signatures.
- * @param context stands before everything that is signed in the group
+ * @param context the group's signing context
  * @param sign signs with the key
  */
 export function redemption(
@@ -84,13 +88,16 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
   for (let from = 0; from < keys.length; from += step) {
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
-    // An `add` has the same origin as any other statement that this device would sign now.
+    // Borrow `place` and `count` from a drafted `add`: any statement that this device signed now would have the same.
     const [{ place, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [Record<string, unknown>];
     yield { ...ending(some, keeps, isV3), place, count };
   }
 }
 
-/** A removal of keys, without its origin. @param keeps the ids of their statements that still count */
+/**
+ * A removal of link keys, without `place` and `count`.
+ * @param keeps the ids of their statements that still count
+ */
 function ending(keys: readonly KeyGrant[], keeps: readonly string[], isV3: boolean): object {
   const { id, key } = keys[0]!;
   const widened = (one: string): Uint8Array => bytesOf(one.padEnd(2 * ID_BYTES, '0'));

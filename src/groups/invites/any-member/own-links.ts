@@ -1,6 +1,6 @@
 /**
- * The inviter's side of links that any member can honour: it makes and withdraws them, and follows their use. The
- * membership log decides about a link. The node's table of invites mirrors it, for `placesLeft` and for friendships.
+ * The inviter's side of any-member links: makes and withdraws them, and follows their use. The membership log is the
+ * source of truth about a link. The node's table of invites mirrors it, for `placesLeft` and for friendships.
  */
 import { filter, firstValueFrom, merge, skipWhile } from 'rxjs';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -25,7 +25,7 @@ import { bytesOf, granting, withdrawal } from './link-statements.ts';
 import type { LinkTerms } from './link-statements.ts';
 
 interface Maintenance {
-  /** When it last failed. */
+  /** When {@link OwnLinks.maintain} last failed for the group. */
   failedMs: number;
   /** The group's grants, as the table of invites last mirrored them. */
   mirrored: unknown;
@@ -33,7 +33,7 @@ interface Maintenance {
 
 /** How long a call waits until the members who are online have its statements, in ms (our choice). */
 const DELIVERY_MS = 2_000;
-/** The pause after upkeep has failed, as on a full disk, in ms (our choice). */
+/** The pause after maintenance has failed, as on a full disk, in ms (our choice). */
 const RETRY_MS = 60_000;
 
 export class OwnLinks {
@@ -44,7 +44,10 @@ export class OwnLinks {
     this.#port = port;
   }
 
-  /** @returns the link */
+  /**
+   * Grants the keys of a new link, and saves the invite.
+   * @returns the link
+   */
   async make(handle: AnyHandle, { people: places = 1, device = false, befriend }: LinkOptions): Promise<string> {
     const [{ node, directory }, { name }] = [this.#port, handle];
     expect(!device, 'device', 'to be left out with `anyMember`: only you can let in a device of your own', device);
@@ -61,7 +64,7 @@ export class OwnLinks {
       const part = { id, rules: handle.protocol.version, places, grant, isGuest: !befriend, members };
       return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
     };
-    // Without an address this throws, before any key takes a place.
+    // Without an address this throws, before any key is granted.
     if (members.length === 0) await write(new Uint8Array(0));
     const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
     const invite: SavedInvite = { link, expiresMs, people: places, by: [], group: name, isGuest: !befriend };
@@ -70,7 +73,7 @@ export class OwnLinks {
     return write(grant);
   }
 
-  /** This device first, then the members who are online. */
+  /** The devices that the link names: this one first, then the members who are online, then the others. */
   async #contacts(handle: AnyHandle): Promise<readonly PeerContact[]> {
     const { our, invites } = this.#port.node;
     const own = await invites.port.addresses();
@@ -88,7 +91,7 @@ export class OwnLinks {
     let first!: Uint8Array;
     const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
       if (!membership.isIn) throw refusalOf('not-a-member', handle.name);
-      // The last removal is for leaving, and a link that cannot be withdrawn must not be made.
+      // The last removal is reserved for leaving, and a link that cannot be withdrawn must not be made.
       if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
       for (const key of keys) {
         if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
@@ -107,7 +110,10 @@ export class OwnLinks {
     return first;
   }
 
-  /** Ends the keys of the links that leave the table of invites. Without a token, also those of our other devices. */
+  /**
+   * Ends the keys of the links that leave the table of invites. Without a token, it also ends those of the user's other
+   * devices.
+   */
   async takeBack({ token, group, by }: InviteFilter): Promise<void> {
     const { node, directory, running } = this.#port;
     const link = token && tokenHash(token);
@@ -119,13 +125,15 @@ export class OwnLinks {
       const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
-      // The removal stands, whatever becomes of this. Members refuse such a link anyway, and upkeep tries again.
+      // The removal stands even if this fails. Members refuse such a link anyway, and `maintain` tries again.
       else await this.#end(handle, () => withRemovedUser(handle.shell!.members, under())).catch(() => undefined);
       await this.#mirror(handle);
     }
   }
 
-  /** First hears the members who are online, since a key ends together with an admission that we have not seen. */
+  /**
+   * Ends keys after catching up with online members, since ending a key also ends an admission that has not arrived.
+   */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
     await (await handle.departures()).unheard([], true);
@@ -145,7 +153,7 @@ export class OwnLinks {
       core.keepers.run((keeping) => keeping.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
-    // Neighbours have just been told of the statements, and have yet to ask for them.
+    // Neighbours have just got a summary with the statements, and have yet to request them.
     const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),
@@ -154,7 +162,7 @@ export class OwnLinks {
     await firstValueFrom(merge(delivered$, handle.after(DELIVERY_MS)));
   }
 
-  /** Runs {@link maintain} now, and whenever the members of the group or our neighbours there change. */
+  /** Runs {@link maintain} now, and whenever the members of the group or this node's neighbours there change. */
   follow(handle: AnyHandle): void {
     if (this.#followed.has(handle)) return;
     this.#followed.set(handle, { failedMs: -Infinity, mirrored: undefined });
@@ -162,7 +170,7 @@ export class OwnLinks {
     void this.maintain(handle);
   }
 
-  /** Notes who has come, and ends the keys of our user that nobody may use any more. Never rejects. */
+  /** Records who has used the links, and ends the user's link keys that nobody may use any more. Never rejects. */
   async maintain(handle: AnyHandle): Promise<void> {
     const { our, clock } = this.#port.node;
     const upkeep = this.#followed.get(handle);
@@ -202,7 +210,7 @@ export class OwnLinks {
   }
 }
 
-/** Signs the end of these keys, or throws and changes nothing. */
+/** Signs the removal of these link keys, or throws and changes nothing. */
 function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[], handle: AnyHandle): void {
   if (keys.length === 0) return;
   if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');

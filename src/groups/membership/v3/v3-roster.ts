@@ -182,7 +182,7 @@ export class V3Roster extends BaseRoster<V3State> {
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
     const { state } = this;
     const open = [...devices.keys()].flatMap((device) => this.grantsOf(device));
-    // The author ends its own grants last, and among them the one with the highest role.
+    // The author ends its own grants after all others, the lowest role first, so that it keeps its authority.
     const grant = open.find(({ device }) => device !== by) ?? open.at(-1);
     if (grant === undefined) return undefined;
     const all = state.tree.claimedBy(grant.claimant).filter((one) => state.isOpen(one));
