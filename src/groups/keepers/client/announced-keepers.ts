@@ -1,18 +1,18 @@
 /**
- * Members tell each other, in the map of the group, where friends keep for it. So whoever is no friend of a keeper
- * finds it, too. Pure.
+ * Keeper discovery: members publish the addresses of their keepers in the group's shared map, so that members who are
+ * no friends of a keeper can dial it, too. Sans-I/O.
  */
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 
-/** Their keys in the map. */
+/** The prefix of the map's keys for keepers. A keeper's id follows it. */
 export const ANNOUNCED_KEEPERS = 'keeper/';
-/** Addresses of one keeper: as many as it announces. */
+/** The most addresses of one keeper: as many as a node announces. */
 const MAX_ADDRESSES = 8;
-/** Longer than any address in use. */
+/** The longest address that is accepted: longer than any in use. */
 const MAX_CHARACTERS = 256;
 
-/** The map of the group. */
+/** The group's shared map. */
 interface Notes {
   readonly values: ReadonlyMap<string, unknown>;
   note(key: string, value: unknown): void;
@@ -20,15 +20,15 @@ interface Notes {
 
 export class AnnouncedKeepers {
   readonly #map: () => Notes | undefined;
-  /** What friends said of themselves since we last told the others. */
+  /** The addresses that friends have reported, and that are not in the map yet. */
   readonly #pending = new Map<PeerId, readonly string[]>();
 
-  /** @param map `undefined` in groups that have none */
+  /** @param map returns `undefined` in a group without a shared map */
   constructor(map: () => Notes | undefined) {
     this.#map = map;
   }
 
-  /** Where each of them can be dialled. */
+  /** The addresses of each keeper that the map names. */
   get all(): ReadonlyMap<PeerId, readonly string[]> {
     const told = [...(this.#map()?.values ?? [])].flatMap(([key, value]) => {
       const keeper = key.slice(ANNOUNCED_KEEPERS.length);
@@ -42,13 +42,13 @@ export class AnnouncedKeepers {
     return this.#pending.size > 0;
   }
 
-  /** A friend says where it can be dialled. The others hear of it once it keeps for us. */
+  /** Notes a friend's addresses. They are published once that friend is a keeper for the group. */
   introduced(keeper: PeerId, addresses: unknown): void {
     const list = addressesIn(addresses);
     if (list.length > 0) this.#pending.set(keeper, list);
   }
 
-  /** @param keepers friends who keep for the group */
+  /** Publishes pending addresses. @param keepers the user's friends that are keepers for the group */
   announce(keepers: readonly PeerId[]): void {
     for (const keeper of keepers) {
       const addresses = this.#pending.get(keeper);

@@ -1,4 +1,4 @@
-/** The saved read positions of this device in the chains at keepers, so that a restart reads only new items. Pure. */
+/** This device's saved read positions in the chains at keepers, so that a restart reads only new items. Sans-I/O. */
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { START } from './store-state.ts';
 import type { ChainCursor, RemoteChain, RemoteStore } from './store-state.ts';

@@ -1,14 +1,14 @@
 /**
- * How a member stores shared data: as a chain of items. Each names the one before it by its hash, and is a difference
- * or the whole. Now and then the whole takes the place of all others. Pure.
+ * The format of a chain: a hash-linked log of items. Each is a delta or a whole snapshot, and a snapshot supersedes all
+ * items before it. Sans-I/O.
  *
- *     item  form 1 (0 is a difference, 1 the whole) · hash of the item before 16, zeros if there is none · content
+ *     item  form 1 (0 is a delta, 1 a snapshot) · hash of the previous item 16, zeros if there is none · content
  */
 import { concat } from '../../../base/util/concat.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
 
 export interface ChainItem {
-  /** The hash of the item before, in hex. `undefined` for the first one. */
+  /** The hash of the previous item, in hex. `undefined` for the first one. */
   readonly before: string | undefined;
   readonly isWhole: boolean;
   readonly content: Uint8Array;
@@ -17,7 +17,7 @@ export interface ChainItem {
 export interface ResolvedChain {
   /** The items that add up to the newest state, in order. */
   readonly items: readonly ChainItem[];
-  /** The hashes of the items that no other one names. More than one if two devices wrote side by side. */
+  /** The hashes of the items that no other one names. There are several if two devices wrote concurrently. */
   readonly ends: readonly string[];
   /** The hashes of items that are needed, and not there. */
   readonly missing: readonly string[];
@@ -34,7 +34,7 @@ export function writeItem({ before, isWhole, content }: ChainItem): Uint8Array {
   return concat([head, content]);
 }
 
-/** @returns `undefined` for other bytes, such as an item of a later version */
+/** Decodes an item. @returns `undefined` for other bytes, such as a form of a future release */
 export function readItem(bytes: Uint8Array): ChainItem | undefined {
   if (bytes.length < CONTENT_AT || bytes[0]! > 1) return undefined;
   const before = readHex(bytes, 1, HASH_BYTES);
@@ -45,7 +45,7 @@ export function readItem(bytes: Uint8Array): ChainItem | undefined {
   };
 }
 
-/** Follows the hashes from the newest items back to the newest whole one. @param items by their hashes, in any order */
+/** Follows the hashes from the newest items back to the newest snapshot. @param items by their hashes, in any order */
 export function readChain(items: ReadonlyMap<string, ChainItem>): ResolvedChain {
   const named = new Set([...items.values()].map(({ before }) => before));
   const ends = [...items.keys()].filter((hash) => !named.has(hash));

@@ -1,7 +1,7 @@
 /**
- * Keepers that only a departed member had named. Its entries of the map end with its membership, and a letter can bring
- * that news ahead of the shelf that holds its last messages and statements. So this device reads such a keeper's
- * shelves to their end, also after a restart, and uploads nothing there. Pure.
+ * Tracks keepers that only a departed member had announced. Its entries of the map end with its membership, and a
+ * mailbox item can report that departure ahead of the store with its last messages and statements. So this device reads
+ * such a keeper's stores to their end, also after a restart, and uploads nothing there. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 
@@ -15,9 +15,9 @@ export interface FormerKeepersPort {
 }
 
 const KEY = 'keeper-former';
-/** As many as a device uses of the keepers that members name. */
+/** The most former keepers: as many as a device uses of the announced ones. */
 const MAX_FORMER = 8;
-/** How long we try to reach one, in ms: as long as it holds a shelf that nobody visits. */
+/** How long a former keeper is tried, in ms: as long as it retains an unused store. */
 const LIFE_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 export class FormerKeepers {
@@ -35,7 +35,11 @@ export class FormerKeepers {
     return this.#all.some(([id]) => id === keeper);
   }
 
-  /** @param named the keepers that the map names now @returns these, and then the former ones */
+  /**
+   * Notes the keepers that have left the map.
+   * @param named the keepers that the map names now
+   * @returns these, and then the former ones
+   */
   beside(named: ReadonlyMap<PeerId, Addresses>): readonly (readonly [PeerId, Addresses])[] {
     const nowMs = this.#port.now();
     const known = [...this.#all, ...[...this.#named].map(([id, addresses]): Former => [id, addresses, nowMs])];
@@ -44,7 +48,7 @@ export class FormerKeepers {
     return [...named, ...this.#all.map(([id, addresses]) => [id, addresses] as const)];
   }
 
-  /** This keeper has nothing more for us. */
+  /** Drops a former keeper whose stores are read to their end. */
   forget(keeper: PeerId): void {
     this.#set(this.#all.filter(([id]) => id !== keeper));
   }

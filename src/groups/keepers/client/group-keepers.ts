@@ -1,6 +1,6 @@
 /**
- * How friends who are not in a group help its core, and members do with what their apps do not open: whom it asks, and
- * what it wants of them.
+ * The part of a group's core that uses keepers (docs/protocol/keepers.md). It chooses the friends, and for shared data
+ * the members, that store the group's replicas, and collects the requests to them. `keeper-sync.ts` has the algorithm.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { hashOfItem } from '../server/item-hash.ts';
@@ -21,9 +21,9 @@ import type { ChainCursor } from './store-state.ts';
 import type { Replica, AntiEntropy } from '../../sync/anti-entropy.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
 
-/** Something for a keeper. It leaves once the event is on disk. */
+/** A request to a keeper. The shell sends it once the event is on disk. */
 export type KeeperRequest =
-  /** Others say that this keeper, who is no friend of ours, is at these addresses. */
+  /** Passes on the addresses that members have announced for a keeper that is no friend of this user. */
   | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
   | { readonly type: 'follow'; readonly keeper: PeerId; readonly shelf: string; readonly isInside: boolean }
   | { readonly type: 'unfollow' | 'close' | 'drop'; readonly keeper: PeerId; readonly shelf: string }
@@ -47,36 +47,36 @@ export interface GroupKeepersPort {
   /** Whether a take-back erases the content of a message. */
   readonly isErasing: boolean;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
-  /** Names of shared data that our app has open, as replicas. */
+  /** The replica names of the shared data that the app has open. */
   readonly shared: ReadonlySet<string>;
-  /** Keepers of whom members told us. */
+  /** The keepers that members have published in the group's map. */
   readonly announced: AnnouncedKeepers;
   now(): number;
-  /** What follows from the current event. */
+  /** The effects of the current event. */
   outcome(): {
     readonly keeperRequests: KeeperRequest[];
     readonly saves: (readonly [key: string, value: unknown])[];
     readonly updates: GroupUpdate[];
     isErasure?: boolean;
   };
-  /** Something new came from a keeper. */
+  /** Called when a keeper's delta has changed a replica. */
   merged(): void;
 }
 
-/** `neighbours` have other shared data open than before, or members have `told` of a keeper in the map. */
+/** Why keepers are chosen anew: `neighbours` have other shared data open, or the map has `told` of other keepers. */
 type ReviewReason = 'neighbours' | 'told';
 
-/** Replicas that all others wait for. */
+/** The replicas of the membership log, for which all others wait. */
 const FIRST = ['roll', 'more'];
-/** Where a member saves its place in each chain. `null`: it has to read everything again. */
+/** The key prefix of the saved cursor in each chain. A value of `null` means that the chain must be read again. */
 const CURSORS = 'keeper/';
-/** In place of a keeper, for a number that all members can make. */
+/** A placeholder keeper id. Its store id seeds a ranking of keepers that is equal at all members. */
 const NOBODY = '0'.repeat(64) as PeerId;
-/** Friends whom we ask to keep for the group (our choice). */
+/** The most friends that are asked to be keepers for a group (our choice). */
 const MAX_ASKED = 16;
-/** Keepers that are friends of other members (our choice: twice as many as keep for one group). */
+/** The most announced keepers in use, which are friends of other members (our choice: twice a group's keepers). */
 const MAX_ANNOUNCED = 8;
-/** Members who keep what they do not open themselves (our choice: a household). */
+/** The most members that store shared data which they do not open themselves (our choice: a household). */
 const MAX_MEMBERS = 8;
 const REASONS = {
   lost: 'no longer has everything that this device put there. It gets it again',
@@ -88,25 +88,25 @@ const TOO_LARGE =
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
   #sync: KeeperSync | undefined;
-  /** Set together with `#keeping`. */
+  /** Set by {@link attach}. */
   #former: FormerKeepers | undefined;
-  /** Set together with `#keeping`, if the group erases. */
+  /** Set by {@link attach}, if the group's protocol version erases messages. */
   #uploads: Uploads | undefined;
   readonly #replicas = new Map<string, Replica>();
-  /** Our places in the keepers' chains, as the disk had them at the start. */
+  /** The saved cursors in the keepers' chains, as they were at the start. */
   readonly #cursors: ReadonlyMap<string, ChainCursor | undefined>;
   #log: Replica | undefined;
   #friends: readonly PeerId[] = [];
-  /** Whether we ask anybody to keep for the group. */
+  /** Whether any friend or announced keeper is asked to store the group's data. */
   isAsking = false;
-  /** Whether something is on its way that members who are online keep. */
+  /** Whether shared data are being read from the stores at members. */
   isReading = false;
   readonly #mail: KeyDistribution;
-  /** The keepers and the secrets, as they were when the mail last noted their shelves. */
+  /** The keepers and the secrets at the time when their stores were last noted for key distribution. */
   #notedStores = '';
-  /** What the app knows. */
+  /** The list of keepers that was last reported to the handle, as JSON. */
   #reported = '[]';
-  /** Where friends of others are, as we last said it. */
+  /** The addresses of each announced keeper that the last `find` request had. */
   readonly #found = new Map<PeerId, string>();
   /** The reasons for a {@link review} that has yet to run. */
   readonly #due = new Set<ReviewReason>();
@@ -138,7 +138,10 @@ export class GroupKeepers {
     return this.#sync === undefined && (this.isAsking || this.#port.shared.size > 0);
   }
 
-  /** No keeper is asked before this call and a {@link review}. @param code loaded on demand in a page */
+  /**
+   * Starts the keeper client. No keeper is asked before this call and a {@link review}.
+   * @param code loaded on demand in a page
+   */
   attach(code: Pick<typeof KeeperCode, 'FormerKeepers' | 'KeeperSync' | 'Uploads'>): void {
     if (this.#sync !== undefined) return;
     const port = this.#port;
@@ -184,7 +187,7 @@ export class GroupKeepers {
         remember: (key, cursor) => save(CURSORS + key, cursor ?? null),
         forget: (key) => save(CURSORS + key, undefined),
         accuse: (keeper, what) => {
-          // Our letters may be lost, too.
+          // The keeper may have lost this device's mailbox items, too.
           if (what === 'lost') this.returned(keeper);
           const reason = `a friend who keeps for this group ${REASONS[what]}`;
           port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
@@ -196,7 +199,7 @@ export class GroupKeepers {
     for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
   }
 
-  /** Whether some keeper has everything that we have, and we have read what is there. */
+  /** Whether some keeper has everything that this device has, and this device has read all that is there. */
   get hasAll(): boolean {
     return this.#keepers.some(({ hasAll }) => hasAll);
   }
@@ -212,7 +215,7 @@ export class GroupKeepers {
     this.run((keeperSync) => keeperSync.remove(name, this.#port.now()));
   }
 
-  /** Call it in the event that drops the content of a message. The content then leaves our disk, and the keepers'. */
+  /** Call it in the event that erases a message. The content is then purged from the disk, and redacted at keepers. */
   erased(author: PeerId, number: number): void {
     const outcome = this.#port.outcome();
     outcome.isErasure = true;
@@ -220,26 +223,26 @@ export class GroupKeepers {
     else this.#uploads.erased(author, number);
   }
 
-  /** A wish of the type `redact` is over. */
+  /** Notes the result of a `redact` request. */
   redacted(job: Redaction, how: Redacted): void {
     this.run(() => this.#uploads?.redacted(job, how));
   }
 
-  /** The id of the group's shelf at a keeper. */
+  /** The id of the group's current encrypted store at a keeper. */
   storeIdAt(keeper: PeerId): string | undefined {
     return this.#port.ring.storeAtKeeper(keeper)?.id;
   }
 
-  /** The group was left: what others keep here for it goes, too, and the store purges its files. */
+  /** Call it when the group is left. It deletes the store that this device hosts for members, and requests a purge. */
   wipe(): void {
     const { our, ring, outcome } = this.#port;
     outcome().isErasure = true;
     outcome().keeperRequests.push({ type: 'drop', keeper: our, shelf: ring.storeAtMember(our).id });
   }
 
-  /** One event. */
+  /** Runs an action on the keeper client, and then the mail, the redactions and the reports that follow from it. */
   run(act: (keeperSync: KeeperSync) => void): void {
-    // Members may keep shared data for us, so we are not caught up before we could ask them.
+    // Members may store shared data for this device, so it is not caught up before it could ask them.
     if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
     act(this.#sync);
     this.isReading = this.#sync.isReading;
@@ -257,8 +260,8 @@ export class GroupKeepers {
   }
 
   /**
-   * A keeper does not have everything before it has our letters: without them, nobody finds the new shelf. Our user
-   * should also stay for a redaction.
+   * The keepers as the app sees them. `hasAll` waits for this device's mailbox items, without which members cannot find
+   * the new store, and for a running redaction.
    */
   get #keepers(): readonly Keeper[] {
     return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
@@ -267,43 +270,43 @@ export class GroupKeepers {
     }));
   }
 
-  /** Call it after this device has made a secret. Members who are away find the next shelf by its letters. */
+  /** Mails a new secret after this device has rotated the key. Offline members need it to find the next store. */
   writeSecrets(): void {
     this.#mail.writeSecrets();
   }
 
-  /** Call it after this device has left. */
+  /** Mails this device's goodbye. Call it after this device has left. */
   writeGoodbye(): void {
     this.#mail.writeGoodbye();
   }
 
   /**
-   * Call it after a restore from a backup. The group may have a newer secret since, and so another shelf. Then members
-   * no longer look at the one that we know.
+   * Asks members by mail for newer secrets. Call it after a restore from a backup: the key may have rotated since, and
+   * then members no longer use the store that this device knows.
    */
   askForSecrets(): void {
     this.#mail.askForSecrets();
   }
 
-  /** @param letter its content, once that is merged */
+  /** Answers a member's mailbox item, if it needs an answer. @param item its content, which must be merged already */
   answer(item: readonly Uint8Array[]): void {
     this.#mail.answer(item);
-    // Our user may close the app before the next tick.
+    // The answer is sent now, since the user may close the app before the next tick.
     this.run(() => undefined);
   }
 
-  /** A friend says where it can be dialled, so that other members find it. */
+  /** Notes a friend's addresses, to publish them for the other members. */
   introduced(keeper: PeerId, addresses: unknown): void {
     // After an upgrade, this device numbers its entries of the map in the topic of v3 alone.
     if (this.#port.members.isUpgraded !== true) this.#port.announced.introduced(keeper, addresses);
   }
 
-  /** A keeper refused a letter, or was gone before it got one. */
+  /** Notes that a keeper refused a mailbox item, or was gone before it got one. */
   returned(keeper: PeerId): void {
     this.#mail.postFailed(keeper);
   }
 
-  /** @param friends the peers that our user added */
+  /** Chooses the keepers anew. @param friends the peers that the user has added */
   befriend(friends: readonly PeerId[]): void {
     this.#friends = friends;
     this.review();
@@ -313,7 +316,7 @@ export class GroupKeepers {
     this.#due.add(reason);
   }
 
-  /** Call it after each event. A change at the neighbours matters only once our app shares something. */
+  /** Call it after each event. A change at the neighbours matters only once the app shares data. */
   reviewIfDue(): void {
     if (!this.#due.has('told') && !(this.#due.has('neighbours') && this.#port.shared.size > 0)) return;
     this.#due.clear();
@@ -321,17 +324,17 @@ export class GroupKeepers {
   }
 
   /**
-   * Call it when the members, the secrets, or what neighbours have open have changed. All members prefer the same
-   * friends.
+   * Chooses the keepers. All members rank friends in the same order. Call it when the members, the secrets, or the
+   * replicas that neighbours have open have changed.
    */
   review(): void {
     const { our, members, ring, sync, shared, now } = this.#port;
     const inside = [...members.members.values()].filter(({ isIn }) => isIn);
-    // Whoever leaves still has to say so there.
+    // A device that has left by itself still needs keepers, to deliver its goodbye.
     const isOurs = members.members.has(our) && !members.isRemoved(our);
     const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
-    // Each shelf costs some hashes, and people may have thousands of friends.
+    // Friends are ranked by a cheap mix, since a store id costs several hashes, and a user may have thousands.
     const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
     const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
     ranked.sort((a, b) => a.rank - b.rank);
@@ -349,13 +352,13 @@ export class GroupKeepers {
     this.run((keeperSync) => keeperSync.use(asked, now()));
   }
 
-  /** Whether a device that is out wrote messages that count, and that have not come yet. A keeper may have them. */
+  /** Whether a former member wrote messages that count, and that have not arrived. A keeper may have them. */
   #lacksFinalMessages(): boolean {
     const gone = [...this.#port.members.members.values()].filter(({ isIn }) => !isIn);
     return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;
   }
 
-  /** Keepers who are no friends of ours. */
+  /** The announced and former keepers that are no friends of this user. It requests links to them. */
   #findAnnounced(): readonly PeerId[] {
     const { announced, outcome } = this.#port;
     const all = this.#former?.beside(announced.all) ?? [...announced.all];

@@ -1,4 +1,4 @@
-/** Does what the core of a group wants of keepers, and brings it their answers. Shell. */
+/** Sends the keeper requests of a group's core, and feeds the answers back as events. I/O adapter. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperLinks } from './keeper-links.ts';
 import type { MemberStores } from '../server/member-stores.ts';
@@ -15,22 +15,22 @@ export interface KeeperAdapterPort {
   isMember(peer: PeerId): boolean;
   /** Runs an event of the core. */
   runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
-  /** A friend says where it can be dialled. */
+  /** Called when a friend reports its addresses. */
   introduced(keeper: PeerId, addresses: unknown): void;
-  /** A keeper refused a letter, or was gone before it got one. */
+  /** Called when a keeper refused a mailbox item, or was gone before it got one. */
   returned(keeper: PeerId): void;
   redacted(job: Redaction, how: Redacted): void;
 }
 
 export class KeeperAdapter {
   readonly #port: KeeperAdapterPort;
-  /** By shelf. */
+  /** The function that ends each subscription, by store id. */
   readonly #followed = new Map<string, () => void>();
-  /** Shelves at members. */
+  /** The ids of the stores at members, as opposed to those at friends. */
   readonly #inside = new Set<string>();
-  /** What ends each open question, with its shelf. */
+  /** The store and chain of each open request, by the function that cancels it. */
   readonly #asked = new Map<() => void, { readonly shelf: string; readonly chain: string }>();
-  /** Our own shelf for members. */
+  /** The id of the store that this device hosts for members. */
   #lent: string | undefined;
 
   constructor(port: KeeperAdapterPort) {
@@ -45,7 +45,7 @@ export class KeeperAdapter {
       return keepers.post(keeper, request.post, (refused) => {
         if (refused !== undefined) returned(keeper);
       });
-    // The wish comes from that code, so it has loaded.
+    // Only the on-demand keeper code makes a `redact` request, so it has loaded.
     if (request.type === 'redact')
       return void keeperCode$.value!.redact(keepers, our, request.job).then((how) => redacted(request.job, how));
     const shelf = request.type === 'put' ? request.put.shelf : request.shelf;
@@ -83,12 +83,12 @@ export class KeeperAdapter {
     }
   }
 
-  /** There are other members than before. */
+  /** Checks anew who may use the store that this device hosts. Call it when the members have changed. */
   membersChanged(): void {
     if (this.#lent !== undefined) this.#port.members.lend(this.#lent, (peer) => this.#port.isMember(peer));
   }
 
-  /** The core starts again, or the group closes. */
+  /** Ends all subscriptions and requests. Call it when the core is rebuilt, or the group closes. */
   end(): void {
     for (const end of [...this.#followed.values(), ...this.#asked.keys()]) end();
     this.#followed.clear();
@@ -110,7 +110,7 @@ export class KeeperAdapter {
         said((keeperSync, nowMs) => keeperSync.receivedState(shelf, state, nowMs));
       },
       lost: () => {
-        // Nobody answers them any more.
+        // The open requests for this store will never be answered.
         for (const [endOne, on] of this.#asked) if (on.shelf === shelf && this.#asked.delete(endOne)) endOne();
         said((keeperSync) => keeperSync.lost(shelf));
       },
@@ -124,7 +124,7 @@ export class KeeperAdapter {
     });
   }
 
-  /** One question at a time for each chain: a late answer would pass for that to the next question. */
+  /** Sends a request, and cancels the chain's previous one, whose late answer would be taken for the new one's. */
   #ask(shelf: string, chain: string, begin: (done: () => void) => () => void): void {
     for (const [endOne, on] of this.#asked)
       if (on.shelf === shelf && on.chain === chain && this.#asked.delete(endOne)) endOne();

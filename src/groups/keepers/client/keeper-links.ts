@@ -1,6 +1,6 @@
 /**
- * How the groups of a node talk to friends who keep for them. Shell. A friend with an older version refuses the first
- * question, and hears no other until it accepts that one.
+ * A node's client connections to keepers, which all its groups share, and its mailbox at each. A friend whose release
+ * has no keeper refuses the first subscription, and gets no other until it accepts that one. I/O adapter.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
@@ -13,20 +13,20 @@ import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
 import type { Post } from '../server/wire.ts';
 
 /**
- * Gets each letter for this device.
- * @param took call it once its content is on disk. The keeper drops the letter then
- * @returns whether it could open it
+ * Receives each mailbox item for this device.
+ * @param took call it once the content is on disk. The keeper then deletes the item
+ * @returns whether the reader could decrypt the item
  */
 export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 
-/** Letters that nobody here could open yet, of each keeper: as many as one keeps for a device. */
+/** The most undecrypted items that are retained from each keeper: as many as one mailbox holds. */
 const MAX_UNOPENED = 64;
 
-/** What we know of a keeper whom groups follow. Only one group asks until it has said that it keeps. */
+/** The state of one keeper that groups follow. Only one group subscribes until the keeper has accepted it. */
 interface Gate {
   readonly followers: Set<() => void>;
   isOpen: boolean;
-  /** Its letters for us, from then on. */
+  /** The subscription to this device's mailbox, once the keeper has accepted a group. */
   mailbox: RemoteWatch | undefined;
   asks: (() => void) | undefined;
   /** Whether the keeper has told its name or its addresses, as it does to friends. */
@@ -34,7 +34,7 @@ interface Gate {
   readonly waiting: Set<() => void>;
 }
 
-/** Learns where a peer is. */
+/** Passes a peer's addresses to connection management. */
 interface LinksByAddress {
   told(peer: PeerId, addresses: readonly string[]): void;
 }
@@ -44,16 +44,16 @@ export class KeeperLinks extends KeeperStoreLinks {
   readonly #listeners = new Set<() => void>();
   readonly #gates = new Map<PeerId, Gate>();
   readonly #links: LinksByAddress | undefined;
-  /** What they are called. */
+  /** The display name of each keeper's user. */
   readonly #names = new Map<PeerId, string>();
   readonly #our: PeerId;
   readonly #readers = new Set<MailboxReader>();
-  /** By keeper and number. Their group may open later. */
+  /** Mailbox items that no group could decrypt, by keeper and number. Their group may open later. */
   readonly #unopened = new Map<PeerId, Map<number, Uint8Array>>();
 
   /**
-   * @param topic of the agent `keeper` on the wire
-   * @param links finds keepers who are no friends of ours
+   * @param topic the keeper agent's topic on the wire
+   * @param links dials keepers that are no friends of this user
    */
   constructor(our: PeerId, peers: RemoteAgents, topic: string, links?: LinksByAddress) {
     super(peers, topic);
@@ -61,29 +61,29 @@ export class KeeperLinks extends KeeperStoreLinks {
     this.#our = our;
   }
 
-  /** The peers that our user added. */
+  /** The peers that the user has added. */
   get friends(): readonly PeerId[] {
     return [...this.#friends];
   }
 
-  /** Members say that a keeper whom we do not know is at these addresses. */
+  /** Passes on the addresses that members have announced for a keeper. */
   find(keeper: PeerId, addresses: readonly string[]): void {
     this.#links?.told(keeper, addresses);
   }
 
-  /** What a friend who keeps is called, if it said so. */
+  /** The display name of a keeper's user, if the keeper has sent it. */
   nameOf(friend: PeerId): string | undefined {
     return this.#names.get(friend);
   }
 
-  /** Calls back when the friends change. @returns ends that */
+  /** Calls back when the friends change. @returns a function that unsubscribes */
   onFriends(changed: () => void): () => void {
     this.#listeners.add(changed);
     return () => void this.#listeners.delete(changed);
   }
 
   palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
-    // A keeper tells its name only to friends, so one that has just added us is asked again.
+    // A keeper sends its name only to friends, so one that has just added this user is asked again.
     const gate = type === 'near' ? this.#gates.get(peer) : undefined;
     if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
     if (type !== 'meet' && type !== 'part') return;
@@ -92,7 +92,7 @@ export class KeeperLinks extends KeeperStoreLinks {
     for (const changed of [...this.#listeners]) changed();
   }
 
-  /** @returns ends it */
+  /** Subscribes to a store, and with the first one to the mailbox. @returns a function that unsubscribes */
   override follow(keeper: PeerId, shelf: string, events: KeeperStoreEvents): () => void {
     const gate = this.#gates.get(keeper) ?? {
       followers: new Set(),
@@ -134,13 +134,13 @@ export class KeeperLinks extends KeeperStoreLinks {
       if (gate.followers.delete(start) && gate.followers.size === 0) this.#leave(keeper, gate);
       if (gate.asks !== start) return;
       gate.asks = undefined;
-      // Another group asks in its place.
+      // This group was the one that probed the keeper, so a waiting group takes over.
       const [next] = gate.waiting;
       if (next !== undefined && gate.waiting.delete(next)) next();
     };
   }
 
-  /** No group needs the keeper. Otherwise we would go on dialling it. */
+  /** Ends the mailbox subscription of a keeper that no group needs, which would otherwise be dialled for ever. */
   #leave(keeper: PeerId, { mailbox: items }: Gate): void {
     items?.end();
     this.#gates.delete(keeper);
@@ -152,7 +152,7 @@ export class KeeperLinks extends KeeperStoreLinks {
     this.poke(keeper, POST, post, done);
   }
 
-  /** Deletes the shelf of a file. Keepers of release 9ff840f refuse that as `forbidden`. */
+  /** Deletes the store of a file. Keepers of release 9ff840f refuse that as `forbidden`. */
   release(keeper: PeerId, shelf: string, done: (refused: string | undefined) => void): void {
     this.poke(keeper, RELEASE, shelf, done);
   }
@@ -161,7 +161,7 @@ export class KeeperLinks extends KeeperStoreLinks {
     this.peers.poke(keeper, this.topic, mark, encodePayload(data), done);
   }
 
-  /** Letters for this device, also those that came before. @returns ends that */
+  /** Offers a reader all mailbox items, also earlier ones that are unread. @returns a function that unsubscribes */
   onMailboxItems(reads: MailboxReader): () => void {
     this.#readers.add(reads);
     for (const [keeper, items] of this.#unopened)

@@ -1,6 +1,6 @@
 /**
- * Loads the code with which groups use keepers. Shell. A page that has just created or joined a group fetches it at the
- * first need, or with the prefetch. Until then the group behaves as if no keeper had answered yet.
+ * Loads the keeper client on demand. A page that has just created or joined a group fetches it at the first need, or
+ * with the prefetch. Until then the group behaves as if no keeper had answered yet. I/O adapter.
  */
 import { BehaviorSubject } from 'rxjs';
 import { lazily } from '../../../base/util/lazy-import.ts';

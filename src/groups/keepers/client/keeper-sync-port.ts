@@ -1,47 +1,47 @@
-/** The interface through which `keeping.ts` reaches keepers, keys and the disk. Pure. */
+/** The interface through which `keeper-sync.ts` reaches keepers, keys and the disk. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Put } from '../server/wire.ts';
 import type { ChainCursor, KeeperStoreKeys, Upload } from './store-state.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;
-  /** Whether it is a member. Then its shelf never changes. */
+  /** Whether the keeper is a member of the group. Then its store stays the same across key rotations. */
   isInside(keeper: PeerId): boolean;
-  /** Whether it takes a first item from us. */
+  /** Whether this device may create a store at the keeper. */
   mayBegin(keeper: PeerId): boolean;
-  /** Whether only a departed member had named it. We read its shelves, and put nothing there. */
+  /** Whether only a departed member had announced the keeper. Its stores are read, and get no uploads. */
   isFormer?(keeper: PeerId): boolean;
-  /** A former keeper has nothing more for us. */
+  /** Called when a former keeper's stores are read to their end. */
   exhausted?(keeper: PeerId): void;
-  /** Whether we use that keeper for this replica. */
+  /** Whether this replica is synchronised through this keeper. */
   wants(keeper: PeerId, name: string): boolean;
-  /** `undefined` while we lack a secret. */
+  /** The keys of the group's current store at a keeper. `undefined` while this device lacks a secret. */
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
-  /** Names an item, as the keeper does. */
+  /** Hashes an item in the same way as the keeper. */
   hashOf(item: Uint8Array): string;
   /** Encrypts an item of a replica whose content may have to be erased later. `undefined` for all others. */
   sealErasable?(name: string, item: Uint8Array, upload: Upload): Uint8Array | undefined;
   encode(value: unknown): Uint8Array;
-  /** @returns `undefined` for garbage */
+  /** @returns `undefined` for malformed bytes */
   decode(bytes: Uint8Array): unknown;
-  /** Follows a shelf. Call {@link Keeping.linked} at each new link, {@link Keeping.told}, and {@link Keeping.lost}. */
+  /** Subscribes to a store. Call `KeeperSync.linked` at each new link, and then `receivedState` and `lost`. */
   follow(keeper: PeerId, shelf: string): void;
-  /** Ends that, and everything that we asked about the shelf. */
+  /** Unsubscribes from a store, and cancels all open requests for it. */
   unfollow(keeper: PeerId, shelf: string): void;
-  /** Nobody can put anything there from now on. */
+  /** Makes a store read-only for good. */
   close(keeper: PeerId, shelf: string): void;
-  /** Call {@link Keeping.summarized}. */
+  /** Requests a chain's encrypted summary. Call `KeeperSync.summarized` with it. */
   ask(keeper: PeerId, shelf: string, chain: string): void;
-  /** Call {@link Keeping.item} for each item after that number, and {@link Keeping.ended}. */
+  /** Requests the items after a number. Call `KeeperSync.item` for each, and then `ended`. */
   read(keeper: PeerId, shelf: string, chain: string, after: number): void;
-  /** Call {@link Keeping.answered}. */
+  /** Uploads an item or a summary. Call `KeeperSync.answered` with the result. */
   put(keeper: PeerId, put: Put): void;
-  /** Saves where we are, by {@link placeKey}. `undefined`: we have to read everything again. */
+  /** Saves the cursor of a chain. `undefined` means that the whole chain must be read again. */
   remember(key: string, place: ChainCursor | undefined): void;
-  /** We do not need that any more. */
+  /** Deletes a saved cursor. */
   forget(key: string): void;
-  /** Something new came out of a chain. */
+  /** Called when a delta from a chain has changed its replica. */
   merged(): void;
-  /** The keeper `lost` what we put there, or what it gave does not fit together, as if it was `changed`. */
+  /** Reports that a keeper has `lost` uploaded items, or has served items that seem to be `changed`. */
   accuse(keeper: PeerId, what: 'lost' | 'changed'): void;
 }

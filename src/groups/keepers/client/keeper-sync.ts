@@ -1,15 +1,18 @@
 /**
- * Brings a group up to date through keepers: friends who are not in it, and keep a shelf of sealed chains for it.
- * Members do the same for shared data that their app does not open. Pure.
+ * Store-and-forward synchronisation of a group's replicas through keepers: friends outside the group, each with an
+ * encrypted store for it. Members do the same for each other with shared data that their app does not open.
+ * docs/protocol/keepers.md specifies it, and calls a store a shelf. Sans-I/O.
  *
- * A chain is for one replica, and works like a branch on a server that cannot read it. A member reads what came after
- * the last item that it knows, merges it, and adds what is missing. If somebody else was faster, it reads again.
+ * A store has one chain, a hash-linked log, for each replica. It works like a Git branch on a server that cannot read
+ * it: a member reads the items after its cursor, merges them, and appends the missing delta by compare-and-swap. If
+ * another member was faster, it reads again.
  *
- * A sealed summary says what a chain adds up to, and its mark spares members who have the same from reading anything.
- * Whoever has read everything, and still lacks something that the summary names, puts its own summary there. The next
- * member who sees it adds the difference. So a chain heals after the keeper had no room, lost its disk, or lied.
+ * An encrypted summary describes a chain's content, and its keyed hash, the mark, spares a member with the same content
+ * from reading anything. A member that has read everything, and still lacks something that the summary names, uploads
+ * its own summary. The next member then appends the delta. So a chain heals after the keeper has evicted items, lost
+ * its disk, or lied.
  *
- * With a new secret, the group gets a new shelf. Members first read the old one to its end, and the new chains begin
+ * After a key rotation the group gets a new store. Members first read the old one to its end, and the new chains begin
  * where the old ones end.
  */
 import { concat } from '../../../base/util/concat.ts';
@@ -46,27 +49,27 @@ import {
 import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 
-/** Friends who keep for one group (our choice: one may be away for days). */
+/** The most friends that store one group (our choice: one may be offline for days). */
 const MAX_KEEPERS = 4;
-/** Shelves from before new secrets that we still read, for each keeper (our choice: one is usual). */
+/** The most stores from before key rotations that are still read, for each keeper (our choice: one is usual). */
 const MAX_OLD = 4;
-/** Twice what a keeper sends at once. */
+/** The most bytes accepted for one read: twice as many as an honest keeper sends. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 /**
- * Each time that so many items were added to a chain, a member looks whether the whole replica is much smaller. Then it
- * takes their place. All three are our choice.
+ * Compaction: at every 64th item of a chain of at least 64 KiB, a snapshot of the replica replaces the items, if it has
+ * less than a quarter of their size. All three numbers are our choice.
  */
 const COMPACT_EVERY = 64;
 const MIN_CHAIN_BYTES: number = 64 * 1024;
 const MUCH_SMALLER = 4;
-/** How long we wait for an answer, and for somebody who is putting a difference in parts, in ms. */
+/** The timeout for a keeper's answer, and for the next part of another member's delta, in ms. */
 const TIMEOUT_MS = 10_000;
-/** A put is answered after 30 s at the latest. */
+/** The timeout for a `put`, in ms. A put is answered after 30 s at the latest. */
 const PUT_TIMEOUT_MS = 60_000;
-/** Ticks that our app waits for members who do not answer, and a new shelf for the old one (our choice). */
+/** The ticks that the app waits for a silent member, and that a new store waits for the old one (our choice). */
 const MAX_IDLE = 2;
 const MAX_OLD_IDLE = 24;
-/** Chains on one shelf that we remember: twice as many as an honest keeper has. */
+/** The most chain states retained for one store: twice as many as an honest keeper has. */
 const MAX_STATES = 1_024;
 
 const NOTHING = new Uint8Array(0);
@@ -76,15 +79,15 @@ export class KeeperSync {
   readonly #first: readonly string[];
   readonly #replicas = new Map<string, Replica>();
   #keepers: readonly PeerId[] = [];
-  /** By id. */
+  /** The stores that this device follows, by id. */
   readonly #stores = new Map<string, RemoteStore>();
-  /** By replica: the last chain that we read. */
+  /** The chain that was read last for each replica, so that only one keeper is read at a time. */
   readonly #reading = new Map<string, RemoteChain>();
   readonly #cursors: ChainCursors;
 
   /**
-   * @param first replicas that all others wait for: messages of people whom we do not know yet would be lost
-   * @param places of an earlier run
+   * @param first the replicas for which all others wait, since messages of unknown authors would be lost
+   * @param cursors the saved cursors of an earlier run
    */
   constructor(
     port: KeeperSyncPort,
@@ -96,7 +99,7 @@ export class KeeperSync {
     this.#cursors = new ChainCursors(port, cursors);
   }
 
-  /** The friends who answer and have something of this group: whether they have everything that we have. */
+  /** For each reachable keeper with data of this group: whether it has everything that this device has. */
   get keepers(): ReadonlyMap<PeerId, boolean> {
     return new Map(
       this.#inUse.filter(hasSomething).map(({ keeper, chains, states }) => {
@@ -106,24 +109,24 @@ export class KeeperSync {
     );
   }
 
-  /** Those who answer now and are no members, whether they have something or not. */
+  /** The reachable keepers outside the group, whether they have data of it or not. */
   get answering(): readonly PeerId[] {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
 
-  /** The shelves outside the group to which we upload. */
+  /** The stores outside the group to which this device uploads. */
   get #inUse(): readonly RemoteStore[] {
     return [...this.#stores.values()].filter(
       ({ keeper, isInside, isOld }) => !isInside && !isOld && !this.#port.isFormer?.(keeper),
     );
   }
 
-  /** Whether a member has closed a shelf that we take for the current one. Then it has a secret that we lack. */
+  /** Whether a member has closed a store that this device takes for current. Then this device lacks a secret. */
   get isClosed(): boolean {
     return [...this.#stores.values()].some(({ isClosed, isOld, isInside }) => isClosed && !isOld && !isInside);
   }
 
-  /** Whether something is on its way that members who are online keep for us, or this device itself. */
+  /** Whether a read is pending from a store at an online member, or at this device itself. */
   get isReading(): boolean {
     return [...this.#stores.values()].some((store) => {
       if (!store.isInside || store.idle > MAX_IDLE) return false;
@@ -147,7 +150,7 @@ export class KeeperSync {
     }
   }
 
-  /** Our own shelf gets what it lacks, so that others can have it while this device does not open it. */
+  /** Closes a replica. The store on this device gets its last changes, so that members can still fetch them. */
   remove(name: string, nowMs: number): void {
     for (const store of this.#stores.values()) {
       const chain = store.chains.get(name);
@@ -155,21 +158,21 @@ export class KeeperSync {
         chain.isLeaving = true;
         this.#advance(store, chain, nowMs, true);
       }
-      // The rest of a difference may still have to get there.
+      // A chain with a running upload stays until the rest of its delta is there.
       if (chain?.job?.type !== 'put') store.chains.delete(name);
     }
     this.#replicas.delete(name);
   }
 
-  /** Friends and members who may keep for us, best first. Call it again when the secrets of the group have changed. */
+  /** Sets the friends and members to use as keepers, best first. Call it again after a key rotation. */
   use(keepers: readonly PeerId[], nowMs: number): void {
     this.#keepers = keepers;
     this.#follow(nowMs);
   }
 
   /**
-   * Our user said something. It has to get there before the app ends.
-   * @param name of the replica. By default, all of them have to
+   * Uploads local changes at once, so that they reach the keepers before the app ends.
+   * @param name of the replica. By default all are uploaded, as when the group closes
    */
   hurry(nowMs: number, name?: string): void {
     for (const [store, chain] of this.#all()) {
@@ -179,16 +182,16 @@ export class KeeperSync {
     }
   }
 
-  /** Shared data changed. They go there at the next tick, since more changes may follow. */
+  /** Notes a change of shared data. It is uploaded at the next tick, since more changes may follow. */
   changed(name: string): void {
     for (const [store, chain] of this.#all()) if (chain.name === name && !store.isOld) chain.isDone = false;
   }
 
-  /** Call it every few seconds. What others said goes to the keepers now, unless its author was faster. */
+  /** Times out requests, and uploads the data of others, unless their author was faster. Call it every few seconds. */
   tick(nowMs: number): void {
     for (const [store, chain] of this.#all()) {
       const { job } = chain;
-      // If our clock was set back, the time is far away.
+      // A deadline that is too far ahead means that the clock was set back, and counts as expired.
       if (job !== undefined && (nowMs >= job.untilMs || nowMs < job.untilMs - PUT_TIMEOUT_MS)) {
         chain.job = undefined;
         if (job.type === 'put') markIncomplete(chain);
@@ -207,9 +210,9 @@ export class KeeperSync {
     }
   }
 
-  // What keepers say.
+  // Answers from keepers.
 
-  /** There is a new link to a keeper. It says next what stands on the shelf. */
+  /** Notes a new link to a store's keeper, which sends the store's full state next. */
   linked(id: string): void {
     const store = this.#stores.get(id);
     if (store === undefined) return;
@@ -217,7 +220,7 @@ export class KeeperSync {
     if (store.isOld) this.#port.close(store.keeper, id);
   }
 
-  /** The keeper keeps nothing for us. */
+  /** Notes that the keeper has refused the subscription to a store. */
   refused(id: string): void {
     const store = this.#stores.get(id);
     if (store !== undefined) store.idle = Infinity;
@@ -246,7 +249,7 @@ export class KeeperSync {
       const chain = chainOf(store, name);
       if (chain === undefined) continue;
       if (tip !== state[1]) chain.changedMs = isFresh ? -Infinity : nowMs;
-      // Nobody believes what is said about an old chain from now on.
+      // A removed member can still write to an old store, so a new summary there is not trusted.
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
     for (const chain of [...store.chains.values()]) {
@@ -257,7 +260,7 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /** The sealed summary of a chain. */
+  /** Takes the encrypted summary of a chain, in answer to `ask`. */
   summarized(on: string, id: string, sealed: Uint8Array, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -293,7 +296,7 @@ export class KeeperSync {
     if (chain.parts.length === of) this.#merge(chain, concat(chain.parts.splice(0)));
   }
 
-  /** There are no more items, or we have to ask again for the rest. @param number of the last one that came */
+  /** Ends one read, after which more items may have to be requested. @param number of the last item received */
   ended(on: string, id: string, number: number, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -305,7 +308,7 @@ export class KeeperSync {
     const isMore = job.after < number && number < last;
     chain.read = isMore ? [number, job.tip] : [last, tip];
     if (!isMore && (chain.isBroken || job.tip !== tip)) {
-      // It may be there next time. Until then we go on as if we had read everything.
+      // The missing items may be there at the next read. Until then the chain counts as read.
       if (job.tip !== tip) this.#accuse(store, chain, 'changed', nowMs);
       chain.againMs = nowMs + nextBackoffMs(chain, nowMs);
     } else if (!isMore && chain.againMs === 0) chain.againMs = Infinity;
@@ -314,7 +317,7 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /** The answer to a `put`. */
+  /** Takes the keeper's answer to a `put`. */
   answered(on: string, id: string, refused: string | undefined, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -325,14 +328,14 @@ export class KeeperSync {
       chain.job = undefined;
       markIncomplete(chain);
       if (refused === 'closed') store.isClosed = true;
-      // If somebody was faster, we have heard of it by now.
+      // If another member was faster, the tip has changed by now. Any other refusal is a fault.
       else if (refused !== 'behind' || tip === job.after) backOff(chain, nowMs);
       this.#advance(store, chain, nowMs);
       return this.#finish(store, nowMs);
     }
     const isLast = job.sent === partsIn(job.bytes);
     chain.read = job.place;
-    // We may have heard of the next item already.
+    // The keeper may have reported a later item already.
     const isNewest = last <= job.place[0];
     const mark = isLast && job.isSure ? this.#markOf(chain, job.summary) : '';
     if (isNewest) store.states.set(id, [...job.place, mark, bytes, isCut]);
@@ -340,7 +343,7 @@ export class KeeperSync {
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
     this.#cursors.remember(store, chain);
-    // There may be more by now.
+    // The replica may have changed during the upload.
     this.#advanceDependents(store, chain, nowMs);
     this.#finish(store, nowMs);
   }
@@ -368,7 +371,7 @@ export class KeeperSync {
     }
   }
 
-  /** The group has a new secret. Whoever does not have it must not change anything. */
+  /** Closes a store after a key rotation, so that a device without the new secret cannot change it. */
   #retire(store: RemoteStore, nowMs: number): void {
     Object.assign(store, { isOld: true, idle: 0 });
     if (store.states !== undefined) this.#port.close(store.keeper, store.sealed.id);
@@ -377,7 +380,7 @@ export class KeeperSync {
     if (old.length > MAX_OLD) this.#leave(old[0]!);
   }
 
-  /** Once an old shelf is read to its end, or does not answer, the new one begins. */
+  /** Once an old store is read to its end, or does not answer, hands over to its successor. */
   #finish(store: RemoteStore, nowMs: number): void {
     if (!store.isOld) return;
     const chains = [...store.chains.values()];
@@ -390,7 +393,7 @@ export class KeeperSync {
     for (const chain of [...next.chains.values()]) this.#advance(next, chain, nowMs);
   }
 
-  /** The shelf that takes the place of an old one. */
+  /** The store that replaces an old one at the same keeper. */
   #successorOf({ keeper, isOld }: RemoteStore): RemoteStore | undefined {
     return isOld ? [...this.#stores.values()].find((other) => other.keeper === keeper && !other.isOld) : undefined;
   }
@@ -398,11 +401,11 @@ export class KeeperSync {
   #leave({ keeper, sealed, chains, isInside }: RemoteStore): void {
     this.#stores.delete(sealed.id);
     this.#port.unfollow(keeper, sealed.id);
-    // A member comes and goes, and always has the same shelf.
+    // The cursors at a member stay, since it comes and goes, and always has the same store.
     if (!isInside) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
   }
 
-  /** Begins the chains that the shelf lacks. */
+  /** Tracks a chain for each replica that is wanted in the store, and drops the chains of the others. */
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
     for (const name of names) {
@@ -420,7 +423,7 @@ export class KeeperSync {
     for (const store of this.#stores.values()) for (const chain of store.chains.values()) yield [store, chain];
   }
 
-  /** After a chain is done, also with those that waited for it. */
+  /** Advances a chain whose job has ended, and then the chains that waited for it. */
   #advanceDependents(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     this.#advance(store, chain, nowMs);
     for (const [other, each] of this.#all())
@@ -429,8 +432,8 @@ export class KeeperSync {
   }
 
   /**
-   * Does the next thing that there is to do for a chain, if it is free.
-   * @param isDue what others said may go there now. What our user waits for always may
+   * Starts the next job of an idle chain: fetching its summary, reading items, or uploading.
+   * @param isDue whether to do so now, as at a tick. An urgent chain and an old store are always due
    */
   #advance(
     store: RemoteStore,
@@ -446,7 +449,7 @@ export class KeeperSync {
     if (nowMs >= chain.againMs) Object.assign(chain, { read: START, againMs: 0, isBroken: false });
     const isSame = mark !== '' && mark === this.#markOf(chain, ours);
     const isRead = !isBehind(store, chain) || (isSame && chain.againMs !== 0);
-    // What the keeper got is often on its way to us, too.
+    // Data that the keeper has just got are often on their way to this device, too, so reading waits for the tick.
     if (!isDue && !(isRead && isSame)) return;
     if (!isRead && !this.#maySkipReading(store, chain, replica, nowMs)) return;
     if (isBehind(store, chain)) {
@@ -459,13 +462,15 @@ export class KeeperSync {
     this.#add(store, chain, replica, ours, nowMs);
   }
 
-  /** A chain without items begins where the one on the old shelf ends. Only once: the keeper may lose everything. */
+  /**
+   * Starts an empty chain at the summary where its predecessor ends. Only once, since the keeper may lose everything.
+   */
   #begin(store: RemoteStore, chain: RemoteChain): void {
     if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
     else chain.summary = store.before.get(chain.name) ?? null;
   }
 
-  /** Reads the next items, unless we have it all from members. @returns whether that is so */
+  /** Requests a chain's summary or next items, unless members have delivered all of it. @returns whether they have */
   #maySkipReading(store: RemoteStore, chain: RemoteChain, replica: Replica, nowMs: number): boolean {
     const isNew = chain.read === START && chain.againMs !== 0 && stateOf(store, chain)[0] > 0;
     if (isNew && chain.summary === undefined) this.#ask(store, chain, nowMs);
@@ -479,9 +484,9 @@ export class KeeperSync {
     // The new chain begins where the old one ends.
     if (!store.isOld && [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper)) return true;
     const [, tip, mark] = stateOf(store, chain);
-    // Somebody is putting a difference in parts, and the next one comes soon. If not, we go on without it.
+    // Another member is uploading a delta in parts, so this one waits for the next part, up to the timeout.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
-    // The same may come from another keeper.
+    // The same replica is being read from another keeper, which may bring the same data.
     if (this.#reading.get(chain.name)?.job?.type === 'read') return true;
     if (this.#first.includes(chain.name)) return false;
     return this.#first.some((name) => {
@@ -497,7 +502,7 @@ export class KeeperSync {
 
   #read(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     const [last] = stateOf(store, chain);
-    // The keeper went back in time, and others have gone on from there.
+    // The keeper has rolled the chain back, and other members have appended to it since.
     if (chain.read[0] >= last) chain.read = START;
     const [after, tip] = chain.read;
     if (after === 0) Object.assign(chain, { parts: [], isBroken: false });
@@ -506,25 +511,25 @@ export class KeeperSync {
     this.#port.read(store.keeper, store.sealed.id, chain.sealed.id, after);
   }
 
-  /** We have read everything. Adds what the chain lacks, and says what it adds up to. */
+  /** For a chain that is fully read: uploads the delta that it lacks, with the summary of the result. */
   #add(store: RemoteStore, chain: RemoteChain, replica: Replica, ours: unknown, nowMs: number): void {
     if (!this.#isForOthers(store, chain)) return markDone(chain);
     const { summary, claimed, isOpen } = chain;
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
-    // If something was wrong, we may lack more than the chain does. Then nobody may believe our summary.
+    // After a fault this device may lack items that the chain has, so its summary must not be published.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
-    // A chain that goes on from an old one has to say so.
+    // A chain that continues an old one needs a first summary, even without a delta.
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
     if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
-    // As a rule the keeper still has what we added last.
+    // Usually the chain still has this device's last upload, and one delta serves.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;
     if (unclaimed.length < bytes.length) {
-      // The keeper lost what we put there, or says so. Or somebody lacks it.
+      // An earlier upload is missing: the keeper has lost it or says so, or another member lacks it.
       chain.claimed = undefined;
       markIncomplete(chain);
       return backOff(chain, nowMs);
@@ -546,17 +551,17 @@ export class KeeperSync {
     this.#putNext(store, chain, job, nowMs);
   }
 
-  /** Nobody needs our own shelf for what this device has open. */
+  /** Whether to upload to a store. Old stores and former keepers get nothing, and this device's own only on closing. */
   #isForOthers({ isOld, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
 
-  /** The whole replica, if it should take the place of many differences now. */
+  /** A snapshot of the replica, if the chain is due for compaction. */
   #wholeFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
     const [last, , , bytes] = stateOf(store, chain);
     if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
     const whole = replica.missing(null, MAX_DELTA_BYTES);
-    // A difference of nearly that size may be a first part.
+    // A result near the size limit may be only the first part of the replica.
     const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
     return isSmall ? whole : undefined;
   }
@@ -568,7 +573,7 @@ export class KeeperSync {
     const isLast = sent + 1 === of;
     const part = bytes.subarray(sent * PART_BYTES, (sent + 1) * PART_BYTES);
     const content = concat([Uint8Array.of(sent, of), part]);
-    // Without a difference, only the summary changes.
+    // Without a delta, only the summary changes.
     const isEmpty = bytes.length === 0;
     const plain = writeItem({ before: after || undefined, isWhole, content });
     const item = isEmpty
@@ -601,14 +606,14 @@ export class KeeperSync {
     return this.#port.sealErasable?.(chain.name, item, upload) ?? chain.sealed.seal(item);
   }
 
-  /** We do not ask more friends than necessary, and prefer those who keep for the group already. */
+  /** Whether a store may get uploads: it has data of the group already, or the group needs another keeper. */
   #mayPut(store: RemoteStore): boolean {
     return (
       hasSomething(store) || (this.#port.mayBegin(store.keeper) && (store.isInside || this.keepers.size < MAX_KEEPERS))
     );
   }
 
-  /** Without room, or after a month, an honest keeper drops things, too. It says so. */
+  /** Reports a faulty keeper, at most once an hour. An honest keeper also evicts items, but then sets `isCut`. */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);
     if (store.isInside || isCut || nowMs < store.accusedMs + WELL_MS) return;
@@ -617,7 +622,7 @@ export class KeeperSync {
   }
 
   #markOf(chain: RemoteChain, summary: unknown): string {
-    // A replica may remember its summary.
+    // A replica may return a cached summary, whose mark need not be computed again.
     if (chain.marked?.summary !== summary)
       chain.marked = { summary, mark: chain.sealed.mark(this.#port.encode(summary)) };
     return chain.marked!.mark;
@@ -627,7 +632,7 @@ export class KeeperSync {
     try {
       if (this.#replicas.get(chain.name)?.merge(bytes) === true) this.#port.merged();
     } catch {
-      // A member put garbage there.
+      // A member has uploaded a malformed delta.
       chain.isBroken = true;
     }
   }

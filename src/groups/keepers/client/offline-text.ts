@@ -1,4 +1,6 @@
-/** Says in plain words whether friends get our messages while this device is offline, and what would help. Pure. */
+/**
+ * The sentence that tells a user whether friends get messages while this device is offline, and what helps. Sans-I/O.
+ */
 import type { Group, Keeper } from '../../group.ts';
 
 /** @returns `undefined` if nobody else is in these groups */

@@ -1,4 +1,4 @@
-/** How the groups of a node use shelves at other nodes. Shell. */
+/** The client side of the keeper protocol's requests: follow, read, put and close an encrypted store. I/O adapter. */
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
@@ -6,17 +6,17 @@ import type { RemoteAgents } from '../../../runtime/broadcast/remote-agents.ts';
 import { CLOSE, isKeeperStoreState, PUT } from '../server/wire.ts';
 import type { Put, KeeperStoreState } from '../server/wire.ts';
 
-/** What comes of following a shelf. */
+/** The events of a subscription to an encrypted store. */
 export interface KeeperStoreEvents {
-  /** There is a new link. All that stands on the shelf follows. */
+  /** Called for each new link. The store's full state follows. */
   linked(): void;
   receivedState(state: KeeperStoreState): void;
   lost(): void;
-  /** The peer keeps nothing for us now. */
+  /** Called when the peer refuses the subscription. */
   refused(): void;
 }
 
-/** Twice what a keeper sends at once. A liar gets no more room. */
+/** The most bytes buffered for one read: twice as many as an honest keeper sends. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 const NOTHING = new Uint8Array(0);
 
@@ -24,13 +24,13 @@ export class KeeperStoreLinks {
   protected readonly peers: RemoteAgents;
   protected readonly topic: string;
 
-  /** @param topic of the agent on the wire that has the shelves */
+  /** @param topic the wire topic of the agent that has the stores */
   constructor(peers: RemoteAgents, topic: string) {
     this.peers = peers;
     this.topic = topic;
   }
 
-  /** @returns ends it */
+  /** Subscribes to a store's state. @returns a function that unsubscribes */
   follow(keeper: PeerId, shelf: string, events: KeeperStoreEvents): () => void {
     const watch = this.peers.watch(keeper, this.topic, `/shelf/${shelf}`, {
       acked: (refused) => (refused === undefined ? events.linked() : events.refused()),
@@ -45,7 +45,7 @@ export class KeeperStoreLinks {
     return () => watch.end();
   }
 
-  /** Asks for the sealed summary of a chain. @returns ends it */
+  /** Requests the encrypted summary of a chain. @returns a function that cancels the request */
   ask(keeper: PeerId, shelf: string, chain: string, done: (summary: Uint8Array) => void): () => void {
     return this.#once(keeper, `/shelf/${shelf}/${chain}`, (_mark, data) => {
       done(isBytes(data) ? data : NOTHING);
@@ -53,7 +53,11 @@ export class KeeperStoreLinks {
     });
   }
 
-  /** Asks for the items after that number. @param done gets them with the number of the last one @returns ends it */
+  /**
+   * Requests a chain's items after a number.
+   * @param done gets the items, and the number of the last one
+   * @returns a function that cancels the request
+   */
   read(
     keeper: PeerId,
     shelf: string,
@@ -82,7 +86,7 @@ export class KeeperStoreLinks {
     this.peers.poke(keeper, this.topic, CLOSE, encodePayload(shelf), () => undefined);
   }
 
-  /** A question whose answer has an end. @param heard returns whether that was all */
+  /** A subscription that ends with its answer. @param heard returns whether the answer is complete */
   #once(keeper: PeerId, path: string, heard: (mark: string, data: unknown) => boolean): () => void {
     let isOver = false;
     const end = (): void => {
@@ -96,7 +100,7 @@ export class KeeperStoreLinks {
         if (!isOver && heard(mark, dataIn(payload))) end();
       },
       rumors: () => undefined,
-      // Whoever asked asks again at the next link.
+      // The caller repeats its request at the next link.
       lost: end,
       kicked: end,
     });

@@ -1,4 +1,4 @@
-/** What a member knows of the shelves that a group has at keepers, and of the chains on them. Pure. */
+/** A member's view of the group's encrypted stores at keepers, and of their chains, for `keeper-sync.ts`. Sans-I/O. */
 import { backoff } from '../../../base/util/backoff.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { PART_BYTES } from '../server/wire.ts';
@@ -6,44 +6,44 @@ import type { ChainState } from '../server/wire.ts';
 import type { ChainItem } from './chain.ts';
 import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
 
-/** The largest difference: 4 MiB, as between members. */
+/** The largest delta: 4 MiB, as between members. */
 export const MAX_DELTA_BYTES: number = 4 * 2 ** 20;
 const MAX_PARTS: number = MAX_DELTA_BYTES / PART_BYTES;
-/** How long a chain rests in which something was wrong, in ms. It doubles each time, until all was well for an hour. */
+/** The backoff of a chain after a fault, in ms. It doubles with each fault, and resets after an hour without one. */
 const REST_MS = 1_000;
 const MAX_REST_MS: number = 24 * 60 * 60 * 1000;
 export const WELL_MS: number = 60 * 60 * 1000;
 
-/** The group's place at one keeper. Only members can make its keys. */
+/** The id and keys of the group's store at one keeper. Only members can derive them. */
 export interface KeeperStoreKeys {
-  /** 32 hex digits. Whoever knows it may use the shelf. */
+  /** The store's id, in 32 hex digits. It is a capability: any peer that knows it may use the store. */
   readonly id: string;
   chain(name: string): ChainKeys;
 }
 
 export interface ChainKeys {
-  /** 16 hex digits, which say nothing about the name. */
+  /** The chain's id, in 16 hex digits. It does not reveal the name of the replica. */
   readonly id: string;
   readonly key: Uint8Array;
-  /** A hash that only members can make: 16 hex digits. */
+  /** A keyed hash that only members can compute, in 16 hex digits. */
   mark(content: Uint8Array): string;
-  /** @param nonce random by default */
+  /** Encrypts an item or a summary. @param nonce random by default */
   seal(content: Uint8Array, nonce?: Uint8Array): Uint8Array;
-  /** @returns `undefined` for altered bytes, and for those of another chain */
+  /** Decrypts an item or a summary. @returns `undefined` for altered bytes, and for those of another chain */
   open(bytes: Uint8Array): Uint8Array | undefined;
 }
 
-/** Where we are in a chain: the last item that we have read, or need not read. */
+/** A read position in a chain: the last item that this device has read, or need not read. */
 export type ChainCursor = readonly [number: number, tip: string];
 
-/** Where one part of a difference goes. */
+/** The destination of one part of a delta. */
 export interface Upload {
   readonly keeper: PeerId;
   readonly shelf: string;
   readonly chain: ChainKeys;
-  /** Of the item. */
+  /** The number that the item gets in its chain. */
   readonly number: number;
-  /** From 0 on. */
+  /** The index of this part in the delta, from 0. */
   readonly part: number;
   readonly parts: number;
   readonly delta: Uint8Array;
@@ -55,7 +55,7 @@ export type ChainJob =
       readonly type: 'read';
       untilMs: number;
       readonly after: number;
-      /** The last item that came. */
+      /** The hash of the last item received. */
       tip: string;
       bytes: number;
     }
@@ -63,70 +63,70 @@ export type ChainJob =
       readonly type: 'put';
       untilMs: number;
       readonly bytes: Uint8Array;
-      /** Of what we have. */
+      /** The summary of the chain after this upload. */
       readonly summary: unknown;
-      /** The chain adds up to the same then. Otherwise we may lack something that is there. */
+      /** True if `summary` may be published. Otherwise this device may lack items that the chain has. */
       readonly isSure: boolean;
-      /** The difference is the whole replica, and takes the place of all items. */
+      /** True if the delta is a snapshot of the replica, which supersedes all earlier items. */
       readonly isWhole: boolean;
       /** How many parts were sent. */
       sent: number;
       after: string;
-      /** Of the item that was sent last. */
+      /** The position of the item that was sent last. */
       place: ChainCursor;
     };
 
 export interface RemoteStore {
   readonly keeper: PeerId;
   readonly sealed: KeeperStoreKeys;
-  /** The keeper is a member. */
+  /** True if the keeper is a member of the group. */
   readonly isInside: boolean;
-  /** From before the group got a new secret. We only read what we have not read yet. */
+  /** True if the store is from before a key rotation. It is only read to its end. */
   isOld: boolean;
-  /** Nobody can put anything there. */
+  /** True if the store is read-only. */
   isClosed: boolean;
-  /** There is a new link, and the keeper is about to say everything. */
+  /** True after a new link, until the keeper has sent the store's full state. */
   isFresh: boolean;
-  /** What the keeper says of each chain, by its id. `undefined` without a link. */
+  /** The state that the keeper reports for each chain, by chain id. `undefined` without a link. */
   states: Map<string, ChainState> | undefined;
-  /** By replica. */
+  /** The chains, by replica name. */
   readonly chains: Map<string, RemoteChain>;
-  /** What the chains of the shelf before this one add up to, by replica. These begin where those end. */
+  /** The final summaries of the previous store's chains, by replica name. This store's chains begin there. */
   readonly before: Map<string, unknown>;
-  /** Ticks since the keeper last gave us anything that we wait for. */
+  /** The ticks for which this device has waited in vain for the keeper. `Infinity` after a refusal. */
   idle: number;
-  /** When we last told that something was wrong there. */
+  /** When a fault of this store was last reported to the app, in ms. */
   accusedMs: number;
 }
 
 export interface RemoteChain {
   readonly name: string;
   readonly sealed: ChainKeys;
-  /** When the last item came, in ms. */
+  /** When the chain's tip last changed, in ms. */
   changedMs: number;
-  /** What the chain adds up to. `null`: nothing. `undefined`: we have to ask. */
+  /** The summary of the chain's content. `null` means empty, and `undefined` that it has to be fetched. */
   summary: unknown;
-  /** Items came after the summary, because somebody is putting a difference in parts, or left meanwhile. */
+  /** True if items follow the summary, because a member is uploading a delta in parts, or broke off. */
   isOpen: boolean;
   read: ChainCursor;
-  /** The parts of a difference that is not complete yet. */
+  /** The parts received so far of an incomplete delta. */
   parts: Uint8Array[];
-  /** Items were missing or altered since we began to read. */
+  /** True if items were missing or altered since this read began. */
   isBroken: boolean;
-  /** When to read everything again, because of that. 0 while we do. */
+  /** When to read the whole chain again after a fault, in ms. 0 during that read, and `Infinity` without a fault. */
   againMs: number;
   job: ChainJob | undefined;
-  /** The last summary that we made a mark of. */
+  /** A cache of the last summary whose mark was computed. */
   marked: { readonly summary: unknown; readonly mark: string } | undefined;
-  /** What we had when we last added something. */
+  /** The summary that this device's last upload resulted in. */
   claimed: unknown;
-  /** Our user waits for it. */
+  /** True if the next job must not wait for a tick. */
   isUrgent: boolean;
-  /** The keeper has everything that we have. */
+  /** True if the keeper has everything that this device has. */
   isDone: boolean;
-  /** This device is about to close the replica, so our own shelf gets what it lacks. */
+  /** True if this device is about to close the replica, so that its own store needs the last changes. */
   isLeaving: boolean;
-  /** How often something was wrong lately, and when it was the last time. */
+  /** The number of recent faults, and the time of the last one. */
   faults: number;
   faultMs: number;
   restUntilMs: number;
@@ -151,7 +151,11 @@ export function remoteStoreOf(keeper: PeerId, sealed: KeeperStoreKeys, isInside:
   };
 }
 
-/** @param read where we were before the last start @param isAgain whether to read everything again */
+/**
+ * A chain's initial state.
+ * @param read the saved cursor
+ * @param isAgain whether to read the whole chain again
+ */
 export function chainIn(sealed: ChainKeys, name: string, read: ChainCursor, isAgain: boolean): RemoteChain {
   return {
     name,
@@ -180,7 +184,7 @@ export function chainOf(store: RemoteStore | undefined, id: string): RemoteChain
   return undefined;
 }
 
-/** What the keeper says of a chain. */
+/** The state that the keeper reports for a chain. */
 export function stateOf({ states }: RemoteStore, { sealed }: { readonly sealed: Pick<ChainKeys, 'id'> }): ChainState {
   return states?.get(sealed.id) ?? EMPTY;
 }
@@ -189,18 +193,18 @@ export function isBehind(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.read[1] !== stateOf(store, chain)[1];
 }
 
-/** Whether we have all of it, and know what it adds up to. */
+/** Whether this device has the whole chain, and knows its summary. */
 export function isFinished(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(store, chain);
 }
 
-/** Whether we have read all of a shelf, or its keeper has refused it. */
+/** Whether this device has read a whole store, or its keeper has refused it. */
 export function isExhausted(store: RemoteStore): boolean {
   const { states, chains, idle } = store;
   return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(store, chain));
 }
 
-/** Whether anybody has ever begun that chain. */
+/** Whether any member has written to the chain. */
 export function hasBegun([number, , mark]: ChainState): boolean {
   return number > 0 || mark !== '';
 }
@@ -209,14 +213,14 @@ export function hasSomething({ states }: RemoteStore): boolean {
   return [...(states?.values() ?? [])].some(hasBegun);
 }
 
-/** How many items a difference needs. Without one, only the summary changes. */
+/** The number of puts that a delta needs. An empty delta needs one, for the summary. */
 export function partsIn(bytes: Uint8Array): number {
   return Math.max(1, Math.ceil(bytes.length / PART_BYTES));
 }
 
 /**
- * The summary of a chain once it has this difference. That is ours, unless the difference is only a first part.
- * @returns `undefined` if the replica cannot say
+ * The summary of a chain after this delta. That is `ours`, unless the delta was cut at the size limit.
+ * @returns `undefined` if the replica cannot tell
  */
 export function summaryAfter(
   replica: Replica | PartialReplica,
@@ -229,7 +233,7 @@ export function summaryAfter(
   return replica.missing(before, 2 * MAX_DELTA_BYTES)?.length === delta.length ? ours : undefined;
 }
 
-/** There may have been no room for the first items. A whole replica needs none before it. */
+/** Whether an item continues the hash chain. The first items may have been evicted, and a snapshot needs none. */
 export function comesNext(
   { before = '', isWhole, content }: ChainItem,
   { after, tip }: Extract<ChainJob, { type: 'read' }>,
@@ -237,12 +241,12 @@ export function comesNext(
   return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
 }
 
-/** Whether a difference fits a chain, and its summary is known. */
+/** Whether a delta fits a chain, and the resulting summary is known. */
 export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }>): boolean {
   return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
 }
 
-/** Whether a chain may hold something that we lack. It also holds what the author of its summary has pruned since. */
+/** Whether a chain may hold data that this device lacks. It also holds those that its summary's author has pruned. */
 export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
 }

@@ -1,4 +1,4 @@
-/** Finds messages in a difference of the log (`replicas.ts` has its format), and blanks their content. */
+/** Finds the messages in a delta of the log (`replicas.ts` has its format), and overwrites their content with zeros. */
 import { concat } from '../../../base/util/concat.ts';
 import { encodePayload } from '../../../marks/payload.ts';
 import { DETACHED_MESSAGES } from '../../messages/erasure/detached-messages.ts';
@@ -7,14 +7,14 @@ import type { Entry } from '../../messages/log.ts';
 import { AUTHOR_BYTES, headerOf } from '../../keys/group-crypto.ts';
 import { listOf } from '../../messages/wire.ts';
 
-/** The messages that have a content to erase. */
+/** The messages of a delta that have erasable content. */
 export function erasableIn(delta: Uint8Array): readonly Entry[] {
   return erasable(listOf(delta)).filter((entry) => entry !== undefined);
 }
 
 /**
- * Overwrites the salt and the content of these messages with zeros. All other bytes stay where they are, so each part
- * of the difference can be replaced by itself. Readers count such a message as a gap until they have its take-back.
+ * Overwrites the salt and the content of these messages with zeros. All other bytes keep their offsets, so each part of
+ * the delta can be replaced separately. Readers count such a message as a gap until they have its take-back.
  */
 export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
   const list = listOf(delta);
@@ -25,7 +25,7 @@ export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array
   return blank.every((one, i) => one === list[i]) ? delta : encodePayload(blank, Infinity);
 }
 
-/** @returns for each element of the list its message, unless it is an author, or a message without such a content */
+/** @returns for each element of a delta its message, or `undefined` for an author's id and a message without content */
 function erasable(list: readonly Uint8Array[]): readonly (Entry | undefined)[] {
   let author: Uint8Array = new Uint8Array(0);
   return list.map((one) => {

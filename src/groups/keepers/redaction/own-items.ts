@@ -1,4 +1,7 @@
-/** Encrypts items so that a keeper lets only this device replace them (groups/keepers/server/uploader-proof.ts), and recognises them again. */
+/**
+ * Encrypts items so that a keeper lets only this device replace them, and recognises such items. `uploader-proof.ts`
+ * has the keeper's check.
+ */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -10,9 +13,9 @@ import type { Unwrapped } from './replaceable-item.ts';
 
 export interface OwnItem {
   readonly item: Uint8Array;
-  /** Of the item's first version. */
+  /** The hash of the item's first version, which the next item names. */
   readonly tip: string;
-  /** Proves to the keeper that we uploaded it. */
+  /** Proves to the keeper that this device uploaded the item. */
   readonly salt: string;
 }
 
@@ -21,7 +24,7 @@ export function sealOwn(chain: ChainKeys, our: PeerId, item: Unwrapped): Uint8Ar
   return chain.seal(content, nonceOf(our, saltOf(chain, content)));
 }
 
-/** @returns `undefined` for the item of another device, and for altered bytes */
+/** Decrypts an item of this device. @returns `undefined` for the item of another device, and for altered bytes */
 export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnItem | undefined {
   const content = chain.open(sealed);
   if (content === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * One redaction: reads a stretch of a chain back from a keeper, and replaces those of our own items that hold content
- * which was taken back. Every other message in them stays, also if only the keeper has it. Shell.
+ * Runs one redaction: reads a range of a chain back from a keeper, and replaces this device's items that hold
+ * taken-back content. Every other message in them stays, even if only the keeper has it. I/O adapter.
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -15,24 +15,24 @@ import type { Redacted, Redaction } from './uploads.ts';
 
 type Links = Pick<KeeperLinks, 'read' | 'poke'>;
 
-/** One of our items, with its part of a difference. */
+/** An item that this device uploaded, with its part of a delta. */
 interface Part extends OwnItem {
   readonly number: number;
-  /** How many parts the difference has. */
+  /** The number of parts of the delta. */
   readonly of: number;
-  /** The end of `item`. */
+  /** This part's bytes of the delta, which are the tail of `item`. */
   readonly bytes: Uint8Array;
 }
 
 interface ItemRange {
-  /** Our parts, by the number of the item with which their difference began. */
+  /** This device's parts, by the number of the first item of their delta. */
   readonly deltas: ReadonlyMap<number, readonly Part[]>;
-  /** The last item that came. */
+  /** The number of the last item received. */
   readonly last: number;
   readonly bytes: number;
 }
 
-/** Never settles if the link is lost while it reads. */
+/** Runs a redaction. The promise never settles if the link is lost during a read. */
 export async function redact(links: Links, our: PeerId, job: Redaction): Promise<Redacted> {
   const { keeper, shelf } = job;
   const chain = chainWith(job.key);
@@ -40,10 +40,10 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
   let { bytes } = stretch;
   for (const parts of stretch.deltas.values()) {
     const isWhole = parts.length === parts[0]!.of;
-    // Its upload may still be going on.
+    // The rest of this delta may still be uploading.
     if (!isWhole && job.isCurrent && parts.at(-1)!.number === stretch.last) return { result: 'failed', bytes };
     const before = concat(parts.map((part) => part.bytes));
-    // Nobody can read a difference that was cut or broken off, so all of it goes.
+    // An evicted or interrupted delta cannot be parsed, so all of its bytes are zeroed.
     const after = isWhole ? blanked(before, new Set(job.ids)) : new Uint8Array(before.length);
     for (const { number, salt, tip, item } of changedIn(parts, after)) {
       const replacement = { shelf, chain: chain.id, number, salt, item: sealOwn(chain, our, { item, tip }) };
@@ -73,7 +73,7 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
       if (own === undefined || content === undefined) continue;
       const [index = 0, of = 0] = content;
       const first = number - index;
-      // Differences that begin elsewhere belong to another stretch, which has all of their parts.
+      // A delta that begins outside this range belongs to another span, which has all of its parts.
       if (first < from || first > job.lastFirst) continue;
       deltas.set(first, [...(deltas.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
     }
@@ -83,7 +83,7 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
   return { deltas, last, bytes };
 }
 
-/** The parts that differ in this version of their difference, with their new items. */
+/** The parts whose bytes differ in this version of their delta, with their new items. */
 function changedIn(parts: readonly Part[], delta: Uint8Array): readonly Part[] {
   let at = 0;
   return parts.flatMap((part) => {

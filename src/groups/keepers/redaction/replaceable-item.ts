@@ -1,9 +1,9 @@
 /**
- * An item of a chain that its uploader can replace in place. Pure.
+ * The wrapper of a chain's item that its uploader can replace in place. Sans-I/O.
  *
  *     form 2 · tip 16 · an item as in chain.ts
  *
- * The tip is zeros at first. A replacement has the tip of the first version there, which the next item names.
+ * The tip is zeros in an upload. A replacement has the hash of the first version there, which the next item names.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
@@ -14,7 +14,7 @@ const NO_TIP: string = '0'.repeat(2 * TIP_BYTES);
 
 export interface Unwrapped {
   readonly item: Uint8Array;
-  /** Set in a replacement. It counts in place of the item's own hash. */
+  /** In a replacement, the hash of the first version. The hash chain uses it instead of the item's own hash. */
   readonly tip?: string | undefined;
 }
 
@@ -25,7 +25,7 @@ export function wrap({ item, tip = NO_TIP }: Unwrapped): Uint8Array {
   return concat([head, item]);
 }
 
-/** Other forms come back as they are. */
+/** Removes the wrapper. An item of another form is returned as it is. */
 export function unwrap(bytes: Uint8Array): Unwrapped {
   if (bytes[0] !== FORM || bytes.length <= TIP_BYTES) return { item: bytes };
   const tip = readHex(bytes, 1, TIP_BYTES);

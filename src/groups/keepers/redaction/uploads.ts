@@ -1,9 +1,10 @@
 /**
- * Erasure at keepers. Each device redacts the items of the log that it uploaded itself, and a keeper lets nobody else
- * replace them. So one member does the work, and a removed member cannot touch the uploads of others.
+ * Erasure at keepers (docs/protocol/keepers.md). Each device redacts the items of the log that it uploaded itself, and
+ * a keeper lets no other device replace them. So one member does the work, and a removed member cannot touch the
+ * uploads of others.
  *
- * This is the index of those uploads, which says where a message may be. It outlives a restart and a new group key.
- * It also schedules the redactions (`redact.ts`), one at a time for each keeper. Synchronous.
+ * This file indexes those uploads, to find the items that may hold a message. The index outlives restarts and key
+ * rotations. It also schedules the redactions (`redact.ts`), one at a time for each keeper. It is synchronous.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { TokenBucket } from '../../../base/util/token-bucket.ts';
@@ -13,47 +14,51 @@ import type { Upload } from '../client/store-state.ts';
 import { erasableIn } from './delta-blanking.ts';
 import { sealOwn } from './own-items.ts';
 
-/** Followed by a shelf and the number of a span: a {@link Span}. */
+/** The key prefix of each saved {@link Span}. A store id and the span's number follow it. */
 const SPANS = 'keeper-uploads/';
 /** Items of a chain that share one entry of the index (our choice: 100 KiB of short messages to read back). */
 const SPAN_ITEMS = 256;
-/** Past it, the oldest is forgotten (our choice: as many as four keepers hold when short messages fill them). */
+/**
+ * The most spans, past which the oldest is dropped (our choice: as many as four keepers full of short messages hold).
+ */
 const MAX_SPANS = 1_024;
-/** Traffic for redactions with one keeper: at once, and then an hour (our choice: 100 MiB a day at worst). */
+/**
+ * The traffic budget for redactions at one keeper: a burst, and a rate per hour (our choice: 100 MiB a day at worst).
+ */
 const BURST_BYTES: number = 16 * 2 ** 20;
 const HOURLY_BYTES: number = 4 * 2 ** 20;
-/** Each redaction counts as this much more, so that small ones have a bound, too (our choice). */
+/** The bytes that each redaction costs beyond its traffic, so that small ones are bounded, too (our choice). */
 const BASE_BYTES: number = 32 * 1024;
 /** How long a redaction may take, and the pause after one that failed, in ms (both our choice). */
 const TIMEOUT_MS = 120_000;
 const RETRY_MS = 30_000;
 
-/** Our uploads that began within {@link SPAN_ITEMS} items of one chain. */
+/** This device's uploads that began within {@link SPAN_ITEMS} items of one chain. */
 interface Span {
   readonly keeper: PeerId;
   readonly shelf: string;
-  /** Of the chain. The group may have another one by now. */
+  /** The chain's key, which is saved because the group's key may have rotated since. */
   readonly key: Uint8Array;
-  /** The numbers of the first item, of the last one that begins a difference, and of the last one. */
+  /** The numbers of the first item, of the last one that begins a delta, and of the last item. */
   readonly from: number;
   readonly lastFirst: number;
   readonly to: number;
   readonly atMs: number;
-  /** The lowest and the highest number of each author's messages in them. */
+  /** The lowest and the highest number of each author's messages in these items. */
   readonly authors: Readonly<Record<string, readonly [number, number]>>;
-  /** Messages that were taken back, and whose content may be there. */
+  /** The ids of taken-back messages whose content may still be in these items. */
   readonly ids: readonly string[];
 }
 
 export interface Redaction extends Span {
-  /** Whether the group still uploads to this shelf. */
+  /** Whether the group still uploads to this store. */
   readonly isCurrent: boolean;
 }
 
 export interface Redacted {
   /** `gone`: the keeper has none of these items any more. `unsupported`: it runs release 9ff840f. */
   readonly result: 'done' | 'gone' | 'failed' | 'unsupported';
-  /** Read and written. */
+  /** The bytes that the redaction has read and written. */
   readonly bytes: number;
 }
 
@@ -61,15 +66,15 @@ export interface UploadsPort {
   readonly our: PeerId;
   now(): number;
   save(key: string, value: unknown): void;
-  /** The id of the group's present shelf at a keeper. */
+  /** The id of the group's current store at a keeper. */
   storeIdAt(keeper: PeerId): string | undefined;
-  /** Call {@link Uploads.redacted}, unless the link is lost. */
+  /** Starts a redaction. Call {@link Uploads.redacted} with its result, unless the link is lost. */
   redact(job: Redaction): void;
 }
 
 interface Schedule {
   readonly budget: TokenBucket;
-  /** When the present redaction or pause began, and how long it lasts at most. */
+  /** When the current redaction or pause began, and how long it lasts at most. */
   sinceMs: number;
   waitMs: number;
   running: Redaction | undefined;
@@ -77,11 +82,11 @@ interface Schedule {
 
 export class Uploads {
   readonly #port: UploadsPort;
-  /** By their keys on disk, oldest first. */
+  /** The spans by their saved keys, oldest first. */
   readonly #spans: Map<string, Span>;
   /** The keys of the spans that have `ids`. */
   readonly #due: Set<string>;
-  /** The keys of erasures from before this code had loaded. */
+  /** The saved keys of erasures from before this code had loaded. */
   readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();
 
@@ -94,13 +99,13 @@ export class Uploads {
     this.#unindexed = keys.filter((key) => key.startsWith(UNREDACTED));
   }
 
-  /** Encrypts an item of the log. With the first part of a difference, it notes where its messages will be. */
+  /** Encrypts an item of the log. With the first part of a delta, it indexes the delta's messages. */
   seal(item: Uint8Array, upload: Upload): Uint8Array {
     if (upload.part === 0) this.#note(upload);
     return sealOwn(upload.chain, this.#port.our, { item });
   }
 
-  /** The content of this message has to leave every keeper to which we gave it. */
+  /** Schedules the redaction of a message at every keeper to which this device may have uploaded it. */
   erased(author: string, number: number): void {
     const id = idOf(author as PeerId, number);
     for (const [key, span] of this.#spans) {
@@ -119,9 +124,9 @@ export class Uploads {
   }
 
   /**
-   * Begins the redactions that are due.
+   * Starts the redactions that are due.
    * @param answering the keepers that have a link now
-   * @param isUploading an upload to that keeper may still hold the content, so it goes first
+   * @param isUploading whether an upload to a keeper runs. It may still hold the content, so it finishes first
    */
   startDue(answering: readonly PeerId[], isUploading: (keeper: PeerId) => boolean): void {
     for (const key of this.#unindexed.splice(0)) {
@@ -129,7 +134,7 @@ export class Uploads {
       this.erased(author, Number(number));
       this.#port.save(key, undefined);
     }
-    // A keeper that comes back may have been updated.
+    // A keeper that reconnects may have been updated, so losing its link ends an unlimited pause.
     for (const [keeper, schedule] of this.#schedules)
       if (!answering.includes(keeper) && (schedule.running !== undefined || schedule.waitMs === Infinity))
         Object.assign(schedule, { running: undefined, waitMs: schedule.budget.take(0, this.#port.now()) });
@@ -199,7 +204,7 @@ export class Uploads {
     return Math.abs(this.#port.now() - sinceMs) < waitMs;
   }
 
-  /** Takes bytes from a keeper's budget. Its next redaction waits for the budget, and at least that long. */
+  /** Takes bytes from a keeper's budget. Its next redaction waits for the budget, and at least `leastMs`. */
   #charge(keeper: PeerId, bytes: number, leastMs: number): Schedule {
     const nowMs = this.#port.now();
     const budget = this.#schedules.get(keeper)?.budget ?? new TokenBucket(HOURLY_BYTES / 3_600, BURST_BYTES, nowMs);
@@ -210,7 +215,7 @@ export class Uploads {
   }
 }
 
-/** @param number of the item with which a difference begins */
+/** The saved key of a span. @param number of the item with which a delta begins */
 function keyOf(shelf: string, number: number): string {
   return `${SPANS}${shelf}/${Math.floor(number / SPAN_ITEMS)}`;
 }

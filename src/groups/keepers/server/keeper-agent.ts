@@ -1,6 +1,6 @@
 /**
- * The agent by which a node keeps sealed data for its friends' groups. Every node runs it. What it keeps is on disk
- * only, and in RAM there is a list of it.
+ * The keeper: a store-and-forward agent that holds encrypted data for its friends' groups, and mailboxes for their
+ * devices (docs/protocol/keepers.md). Every node runs it by default. Items are only on disk, with an index in RAM.
  */
 import * as z from 'zod/mini';
 import { fact, refuse, wait } from '../../../base/agent.ts';
@@ -29,40 +29,40 @@ import {
 } from './wire.ts';
 import type { KeeperUsage, MailboxItem, Post, Put, Replacement, KeeperStoreState } from './wire.ts';
 
-/** Everything that is kept for others, apart from the node's own data. */
+/** The storage for data that a keeper holds for others, separate from the node's own data. */
 export interface KeeperDisk {
   load(): Promise<readonly KeeperRecord[]>;
-  /** @returns `undefined` for what is not there */
+  /** @returns the value of each key, or `undefined` for a missing one */
   read(keys: readonly string[]): Promise<readonly unknown[]>;
-  /** All or nothing. @param isErasure everything that was deleted or overwritten until now must leave the files */
+  /** Writes atomically. @param isErasure also purges all deleted and overwritten values from the database's files */
   write(changes: readonly KeeperWrite[], isErasure: boolean): Promise<void>;
 }
 
 export interface KeeperPort {
   readonly disk: KeeperDisk;
-  /** Whether this peer may begin shelves, and write letters. */
+  /** Whether this peer may create stores, and post to mailboxes. */
   isFriend(peer: PeerId): boolean;
-  /** The devices of whoever has this one, which share their room. */
+  /** All devices of the person who has this one. They share one quota. */
   devicesOf?(friend: PeerId): readonly PeerId[];
-  /** Whether this peer may use that shelf. By default, whoever knows it may. */
+  /** Whether this peer may use the store. By default, any peer that knows its id may. */
   mayUse?(peer: PeerId, shelf: string): boolean;
-  /** What friends get to know of us. */
+  /** The name and the addresses that the keeper reveals to friends. */
   about?(): Pick<KeeperStoreState, 'name' | 'addresses'>;
   readonly limits?: Partial<KeeperStoreLimits>;
 }
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** Our choice: a month's holidays. */
+/** How long an unused store is retained (our choice: a month's holidays). */
 const MONTH_MS: number = 30 * DAY_MS;
 export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   maxBytes: 32 * 2 ** 20,
   maxShelves: 1_000,
-  // All of them fit one payload.
+  // The states of that many chains fit one payload.
   maxChains: 512,
   unusedMs: MONTH_MS,
   replacedMs: DAY_MS,
 });
-/** At most 16 MiB, and mostly a tenth of that. */
+/** With these limits, mailboxes take at most 16 MiB, and usually a tenth of that. */
 const MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096 };
 
 const ID = /^[0-9a-f]{32}$/;
@@ -104,7 +104,7 @@ export function keeperAgent(port: KeeperPort): Agent {
         : { pokes: [PUT], paths: ['/shelf'] },
     onInit: start,
     onLoad: start,
-    // The list may say what the disk did not take.
+    // After a failed write the index may be ahead of the disk, so it is rebuilt.
     onFail: (_error, bowl) => keeper.begin(bowl),
     onWake: (_wire, bowl) => keeper.tidy(bowl),
     onPeek: () => keeper.kept,
@@ -119,11 +119,11 @@ class Keeper {
   readonly #limits: KeeperStoreLimits;
   #stores: KeeperStores;
   #mailboxes = new Mailboxes(MAILBOX_LIMITS);
-  /** The paths of the shelves that somebody follows, once for each who does. */
+  /** The paths of the stores that have subscribers, once for each subscriber. */
   readonly #followed: string[] = [];
-  /** Devices that took a letter. They may answer it, although the only shelf that they can name has expired. */
+  /** Devices that took a mailbox item. They may post an answer, even if the only store that they know has expired. */
   readonly #readers = new Set<PeerId>();
-  /** Items were deleted or replaced since the last purge, or may have been in an earlier run. */
+  /** True if items were deleted or replaced since the last purge, or may have been in an earlier run. */
   #hasRemains = false;
 
   constructor(port: KeeperPort) {
@@ -146,14 +146,14 @@ class Keeper {
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
     this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
-    // Only now, or every start would rewrite all shelves.
+    // This is set after `tidy`, or every start would purge, which rewrites all stores.
     this.#hasRemains = saved.length > 0;
     return effects;
   }
 
-  /** Also purges: no member can redact an item that we have dropped. */
+  /** Deletes expired data once a day, and purges it, since no member can redact an item that the keeper has dropped. */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
-    // Some follow a shelf for longer than a month.
+    // A subscription may last longer than the expiry time, so it counts as a use.
     const used = this.#followed.flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));
     await this.#write([...used, ...this.#stores.tidy(now)], true);
     return [wait('/tidy', DAY_MS)];
@@ -229,7 +229,7 @@ class Keeper {
     return typeof outcome === 'string' ? refuse(outcome) : this.#done(outcome);
   }
 
-  /** The length stays, so no share of the room changes. */
+  /** Replaces an item for its uploader. The length stays the same, so no quota changes. */
   async #replace(
     { shelf, chain, number, salt, item }: Replacement,
     { src }: Bowl,
@@ -268,7 +268,7 @@ class Keeper {
     return this.#port.mayUse?.(peer, shelf) ?? true;
   }
 
-  /** @param purges whether the remains of items must leave the files, if there are any */
+  /** @param purges whether to purge the remains of deleted items from the database's files, if there are any */
   async #write(changes: readonly KeeperWrite[], purges = false): Promise<void> {
     this.#hasRemains ||= changes.some(({ key, value }) => value === undefined && key.startsWith('item/'));
     const isErasure = purges && this.#hasRemains;

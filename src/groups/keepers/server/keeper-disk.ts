@@ -1,4 +1,4 @@
-/** What a keeper keeps, in the database of its node. Tabs never load this. */
+/** Stores a keeper's data in the database of its node. Browser tabs never load this file. */
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import type { Store } from '../../../store/store.ts';
 import type { Agent } from '../../../base/agent.ts';
@@ -6,18 +6,18 @@ import { keeperAgent } from './keeper-agent.ts';
 import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
 import type { MemberStores } from './member-stores.ts';
 
-/** The names under which it is saved. No agent has them, so nothing of it stays in RAM. */
+/** The database names of the data for friends and for members. No agent has them, so the values do not stay in RAM. */
 const KEPT = 'hearsay/kept';
 const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
 
-/** These are bytes, and all others are data. */
+/** Items and summaries are saved as raw bytes, and all other values as CBOR. */
 const isBytes = (key: string): boolean => key.startsWith('item/') || key.startsWith('summary/');
 
 export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'about' | 'devicesOf'>): Agent {
   return keeperAgent({ disk: keeperDisk(store), ...friends });
 }
 
-/** The same for members of our own groups. */
+/** The keeper agent that hosts stores for the members of this node's own groups. */
 export function keeperForMembers(store: Store, stores: Pick<MemberStores, 'mayUse'>): Agent {
   const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
   return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, shelf) => stores.mayUse(peer, shelf) });

@@ -1,8 +1,9 @@
 /**
- * The shelves that a keeper has for groups of its friends, with chains of items that it cannot read. Pure.
+ * A keeper's index of the encrypted stores of its friends' groups, with their quotas, eviction and expiry. A store
+ * holds chains of items that the keeper cannot read, and is called a shelf on the wire and on disk. Sans-I/O.
  *
- * Only members know the id of a shelf, so it is the right to use it. But only friends of the keeper can begin one, and
- * it counts against their share of the room.
+ * A store's id is a capability that only members know. But only friends of the keeper can create a store, and it counts
+ * against their share of the quota.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { maxBy, ofLargestOwner } from '../../../base/util/largest-owner.ts';
@@ -10,33 +11,33 @@ import { FILE_CHAIN } from './wire.ts';
 import type { ChainState, Put, KeeperStoreState } from './wire.ts';
 
 export interface KeeperStoreLimits {
-  /** Of everything. Past it, the person who takes up most loses the oldest files, and then the oldest messages. */
+  /** The quota for all stores. Past it, the person with the most bytes loses the oldest files, and then messages. */
   readonly maxBytes: number;
-  /** Past it, the friend with the most shelves loses the oldest file. Without one, a new shelf is refused. */
+  /** The most stores. Past it, the friend with the most loses the oldest file. Without one, a new store is refused. */
   readonly maxShelves: number;
-  /** On one shelf. */
+  /** The most chains in one store. */
   readonly maxChains: number;
-  /** A shelf that nobody uses for so long goes. */
+  /** A store that is unused for this long is deleted, in ms. */
   readonly unusedMs: number;
   /**
-   * How long items stay that a newer one replaces. So a member who was just removed cannot take away what the others
-   * have not read.
+   * How long items stay after a snapshot has superseded them, in ms. So a member who was just removed cannot destroy
+   * items that the others have not read.
    */
   readonly replacedMs: number;
 }
 
-/** A value on the keeper's disk. `undefined` deletes it. */
+/** A write to the keeper's disk. A value of `undefined` deletes the key. */
 export interface KeeperWrite {
   readonly key: string;
   readonly value: unknown;
 }
 
-/** The same with its size, as it is on disk. Of items, the size is enough. */
+/** A value that was loaded from disk, with its size. For items and summaries, only the size is loaded. */
 export interface KeeperRecord extends KeeperWrite {
   readonly bytes: number;
 }
 
-/** What follows from an event: first for the disk, then for those who watch a shelf. */
+/** The effects of a request: writes for the disk, and then updates for the stores' subscribers. */
 export interface KeeperOutcome {
   readonly changes: readonly KeeperWrite[];
   readonly updates: readonly { readonly shelf: string; readonly state: KeeperStoreState }[];
@@ -46,26 +47,26 @@ type PersonOf = (device: string) => string;
 
 interface Chain {
   readonly name: string;
-  /** Who put the first item there. */
+  /** The device that created the chain. */
   readonly by: PeerId;
   /** The number of the last item. */
   last: number;
   tip: string;
   mark: string;
-  /** The items from this number on add up to everything, and since when. */
+  /** The number of the first item of the latest snapshot, and the time of its upload. */
   whole: number;
   wholeMs: number;
   summaryBytes: number;
   /** The size of each item that is still there, by number, oldest first. */
   readonly items: Map<number, number>;
   itemBytes: number;
-  /** The same without what was replaced. */
+  /** The bytes of the items that no snapshot has superseded. */
   neededBytes: number;
 }
 
 interface KeeperStore {
   readonly id: string;
-  /** The friend who began it, or its own id if members did. */
+  /** The friend whose quota the store counts against. For a store at a member, it is the store's own id. */
   by: string;
   usedMs: number;
   isClosed: boolean;
@@ -76,9 +77,9 @@ type SavedKeeperStore = readonly [by: string, usedMs: number, isClosed: boolean]
 type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** What a shelf, a chain or an item takes besides its bytes, in RAM and on disk (our choice, generous). */
+/** The bytes that a store, a chain or an item costs beyond its content, in RAM and on disk (our choice, generous). */
 const OVERHEAD_BYTES = 128;
-/** Items that a reader gets at once, and the bytes after which there are no more (our choice: a tenth of a second). */
+/** The most items in one read, and the bytes after which it ends (our choice: a tenth of a second). */
 const MAX_READ = 4_096;
 const MAX_READ_BYTES: number = 2 ** 20;
 
@@ -86,16 +87,16 @@ export class KeeperStores {
   readonly #limits: KeeperStoreLimits;
   readonly #stores = new Map<string, KeeperStore>();
   #bytes = 0;
-  /** The same by the devices that began the shelves. */
+  /** The bytes in use, by the device that each store counts against. */
   readonly #shares = new Map<string, number>();
   readonly #personOf: PersonOf;
-  /** What the current event has changed. */
+  /** The writes of the current request. */
   #changes: KeeperWrite[] = [];
   readonly #changed = new Map<Chain, KeeperStore>();
 
   /**
-   * @param saved everything on disk, in any order: keys, values and their sizes
-   * @param personOf names whoever has a device. All devices of a person have one share
+   * @param saved all records on disk, in any order
+   * @param personOf names the owner of a device. All devices of a person have one share of the quota
    */
   constructor(limits: KeeperStoreLimits, saved: readonly KeeperRecord[] = [], personOf: PersonOf = (device) => device) {
     this.#limits = limits;
@@ -112,7 +113,7 @@ export class KeeperStores {
     this.#restore(items);
   }
 
-  /** There may be a hundred thousand small ones, and the start of the node waits for this. */
+  /** Indexes the saved items. There may be a hundred thousand small ones, and the node's start waits for this. */
   #restore(items: readonly KeeperRecord[]): void {
     const byChain = new Map<string, (readonly [number: number, bytes: number])[]>();
     for (const { key, bytes } of items) {
@@ -128,7 +129,7 @@ export class KeeperStores {
     }
   }
 
-  /** The chain that a key on disk is about. */
+  /** The store and the chain that a saved key belongs to. */
   #at(key: string): readonly [KeeperStore, Chain] {
     const [, id, name] = key.split('/');
     const store = this.#stores.get(id!)!;
@@ -143,7 +144,7 @@ export class KeeperStores {
     return this.#bytes;
   }
 
-  /** How many friends have a shelf here. */
+  /** The number of friends who have a store here. */
   get friends(): number {
     return this.#sharesOfPeople().size;
   }
@@ -157,7 +158,7 @@ export class KeeperStores {
     return { isClosed, chains: statesOf(chains.values()) };
   }
 
-  /** Somebody follows a shelf, so it stays. */
+  /** Postpones a store's expiry. The time is saved at most once a day. */
   use(id: string, nowMs: number): readonly KeeperWrite[] {
     const store = this.#stores.get(id);
     if (store === undefined || Math.abs(nowMs - store.usedMs) < DAY_MS) return [];
@@ -166,9 +167,10 @@ export class KeeperStores {
   }
 
   /**
-   * @param isFriend whether that friend can have shelves. Without it, whoever puts something can begin one
+   * Appends an item or replaces the summary, if `put.after` is the chain's tip.
+   * @param isFriend whether a peer may own stores. Without it, any writer can create one
    * @param tip the hash of the item
-   * @returns why we refuse it, or what follows
+   * @returns the reason for a refusal, or the effects
    */
   put(
     src: PeerId,
@@ -201,7 +203,7 @@ export class KeeperStores {
     return chain === undefined && (store?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
   }
 
-  /** From now on, members can only read what is there. */
+  /** Makes a store read-only for good. */
   close(id: string): KeeperOutcome {
     const store = this.#stores.get(id);
     if (store === undefined || store.isClosed) return { changes: [], updates: [] };
@@ -209,7 +211,7 @@ export class KeeperStores {
     return { changes: [saved(store)], updates: [{ shelf: id, state: { isClosed: true, chains: {} } }] };
   }
 
-  /** Deletes a shelf. */
+  /** Deletes a store. */
   drop(id: string): readonly KeeperWrite[] {
     this.#changes = [];
     const store = this.#stores.get(id);
@@ -218,7 +220,7 @@ export class KeeperStores {
     return this.#changes;
   }
 
-  /** Deletes a file for the person who put it there. Others know its shelf too, also members who were removed since. */
+  /** Deletes a file's store, only for the person who uploaded it. Removed members know the store's id, too. */
   release(src: PeerId, id: string): 'not-yours' | readonly KeeperWrite[] {
     const chains = [...(this.#stores.get(id)?.chains.values() ?? [])];
     const isTheirs = ({ name, by }: Chain): boolean =>
@@ -227,7 +229,9 @@ export class KeeperStores {
     return chains.length === 0 ? [] : this.drop(id);
   }
 
-  /** @returns the numbers of the items after that one, or of all if we never had it */
+  /**
+   * The numbers of the next items after this one. If the chain has not reached that number, they start at its first.
+   */
   after(id: string, name: string, number: number): readonly number[] {
     const chain = this.#stores.get(id)?.chains.get(name);
     const found: number[] = [];
@@ -241,7 +245,7 @@ export class KeeperStores {
     return found;
   }
 
-  /** Drops what nobody uses, and what was replaced long ago. */
+  /** Deletes expired stores, and the items that a snapshot superseded long ago. */
   tidy(nowMs: number): readonly KeeperWrite[] {
     this.#changes = [];
     for (const store of [...this.#stores.values()]) {
@@ -285,8 +289,9 @@ export class KeeperStores {
   }
 
   /**
-   * Drops something of the friend who takes up most, and there of the person who has put most: the oldest file, or else
-   * the oldest item of the largest chain. Shelves that a new secret has closed come first, since their items are older.
+   * Evicts one unit of data. It picks the friend with the most bytes, and in those stores the person who uploaded most.
+   * That person loses the oldest file, or else the oldest item of the largest chain. Stores that a key rotation has
+   * closed come first, since their items are older.
    */
   #makeRoom(): void {
     const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
@@ -307,14 +312,14 @@ export class KeeperStores {
     else this.#drop(shelf, chain, oldest);
   }
 
-  /** A file goes whole. Its shelf stays, closed and empty, so that its writer does not put it again. */
+  /** Evicts a whole file. Its store stays, closed and empty, so that its uploader does not put it again. */
   #dropFile(store: KeeperStore): void {
     this.#end(store, store.chains.get(FILE_CHAIN)!);
     store.isClosed = true;
     this.#changes.push(saved(store));
   }
 
-  /** Many small files must not keep groups from beginning shelves. @returns whether a shelf went */
+  /** Deletes an empty store or a file, so that many small files cannot lock groups out. @returns whether one went */
   #freeStore(): boolean {
     const all = [...this.#stores.values()];
     const most = ofLargestOwner(all, ({ by }) => this.#personOf(by));
@@ -342,7 +347,7 @@ export class KeeperStores {
     return updates;
   }
 
-  /** Whoever began it is no friend any more, so it counts against another one. */
+  /** Charges a store to another friend, because its creator is no friend any more. */
   #give(store: KeeperStore, by: string): void {
     const bytes = [...store.chains.values()].reduce((sum, chain) => sum + bytesOf(chain), OVERHEAD_BYTES);
     this.#resize(store, -bytes);
@@ -383,7 +388,7 @@ export class KeeperStores {
     this.#resize(store, -OVERHEAD_BYTES - chain.summaryBytes);
     const path = `${store.id}/${chain.name}`;
     this.#changes.push({ key: `chain/${path}`, value: undefined }, { key: `summary/${path}`, value: undefined });
-    // For those who follow it, it begins anew.
+    // Subscribers see the deleted chain as an empty one.
     Object.assign(chain, { last: 0, tip: '', mark: '' });
     this.#changed.set(chain, store);
   }
@@ -423,7 +428,7 @@ function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
   return { key: `shelf/${id}`, value };
 }
 
-/** Files that release 9ff840f saved have no time of their own. Among them, the last use counts. */
+/** The file store that was uploaded first. Those of release 9ff840f have no upload time, and sort by their last use. */
 function oldestFile(stores: readonly KeeperStore[]): KeeperStore | undefined {
   const sinceMs = ({ chains }: KeeperStore): number => chains.get(FILE_CHAIN)!.wholeMs;
   const files = stores.filter(({ chains }) => chains.has(FILE_CHAIN));

@@ -1,25 +1,26 @@
 /**
- * Letters that wait at a keeper: a few bytes for one device, which takes them out. Pure.
+ * A keeper's mailboxes: small sealed boxes that wait for one device, which deletes them once it has read them.
+ * docs/protocol/letters.md specifies them. Sans-I/O.
  *
- * Letters do not expire, since a device may return after years. Counts bound them: the writer with the most letters
- * loses the oldest one, so nobody can push out those of others. It is one for the receiver who has most of that
- * writer's, so each device keeps its newest.
+ * Items do not expire, since a device may return after years. Counts bound them instead: the sender with the most items
+ * loses one, so no sender can push out those of others. It loses the oldest for the recipient that has most of its
+ * items, so each device retains its newest.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { ofLargestOwner } from '../../../base/util/largest-owner.ts';
 import type { KeeperWrite } from './keeper-stores.ts';
 
 export interface MailboxLimits {
-  /** From one writer: a new secret for each device of some large groups. */
+  /** The most items from one sender: a new secret for each device of some large groups. */
   readonly maxWritten: number;
-  /** For one receiver. */
+  /** The most items for one recipient. */
   readonly maxWaiting: number;
-  /** In all. */
+  /** The most items in all mailboxes together. */
   readonly maxLetters: number;
 }
 
 export interface StoredMailboxItem {
-  /** Rises with each letter, also after a restart with none. */
+  /** The item's id. It rises with each item, also after a restart with empty mailboxes. */
   readonly number: number;
   readonly to: PeerId;
   readonly by: PeerId;
@@ -29,7 +30,7 @@ export interface StoredMailboxItem {
 
 export class Mailboxes {
   readonly #limits: MailboxLimits;
-  /** By number, oldest first. */
+  /** The items of all mailboxes by number, oldest first. */
   readonly #items: Map<number, StoredMailboxItem>;
   #last = 0;
 
@@ -43,7 +44,7 @@ export class Mailboxes {
     return [...this.#items.values()].filter((item) => item.to === to);
   }
 
-  /** Puts a letter there, and drops old ones if there are too many. */
+  /** Stores an item, and evicts others if a limit is exceeded. */
   post(
     by: PeerId,
     to: PeerId,
@@ -63,7 +64,7 @@ export class Mailboxes {
     return { letter: item, changes };
   }
 
-  /** Only the receiver takes letters out. */
+  /** Only the receiver can delete the items of its mailbox. */
   take(to: PeerId, numbers: readonly number[]): readonly KeeperWrite[] {
     const taken = numbers.flatMap((number) => this.#items.get(number) ?? []).filter((item) => item.to === to);
     return taken.map((item) => this.#drop(item));
@@ -75,7 +76,7 @@ export class Mailboxes {
   }
 }
 
-/** The letter that goes first, of these. */
+/** The item to evict: the oldest of the sender with the most, for the recipient that has most of that sender's. */
 function surplus(items: readonly StoredMailboxItem[]): StoredMailboxItem {
   const ofWriter = ofLargestOwner(items, ({ by }) => by);
   return ofLargestOwner(ofWriter, ({ to }) => to)[0]!;

@@ -1,6 +1,6 @@
 /**
- * Shelves that members of a group have at each other, for shared data that the app of one does not open. Shell. A
- * device also has one at itself: whatever others left there is for its own app, too.
+ * The encrypted stores that members of a group host for each other, for shared data that the host's app does not open.
+ * A device also reads its own store, since the data that others left there are for its app, too. I/O adapter.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
@@ -8,7 +8,7 @@ import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-ag
 import { KeeperStoreLinks } from '../client/store-links.ts';
 import { DROP, MEMBERS } from './wire.ts';
 
-/** The agents of our own node. */
+/** Access to the agents of this node. */
 export interface OwnAgents {
   watch(
     name: string,
@@ -21,17 +21,17 @@ export interface OwnAgents {
 export class MemberStores extends KeeperStoreLinks {
   readonly #our: PeerId;
   readonly #own: OwnAgents;
-  /** Who may use our shelves, by their ids. */
+  /** The access check of each store that this device hosts, by store id. */
   readonly #lent = new Map<string, (peer: PeerId) => boolean>();
 
-  /** @param topic of the agent {@link MEMBERS} on the wire */
+  /** @param topic the wire topic of the agent {@link MEMBERS} */
   constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {
     super(withOwn(our, own, peers), topic);
     this.#our = our;
     this.#own = own;
   }
 
-  /** Lets members use our shelf. Call it again when there are others. */
+  /** Lets members use a store on this device. Call it again when the members have changed. */
   lend(shelf: string, isMember: (peer: PeerId) => boolean): void {
     this.#lent.set(shelf, isMember);
     this.peers.reconsider(this.topic, [`/shelf/${shelf}`]);
@@ -45,13 +45,13 @@ export class MemberStores extends KeeperStoreLinks {
     return peer === this.#our || this.#lent.get(shelf)?.(peer) === true;
   }
 
-  /** Deletes everything on our shelf. */
+  /** Deletes a store on this device. */
   drop(shelf: string): void {
     this.#own.poke(MEMBERS, DROP, shelf).catch(() => undefined);
   }
 }
 
-/** Our own node answers like any other. */
+/** Wraps `peers`, so that requests to this node reach its local agent. */
 function withOwn(our: PeerId, own: OwnAgents, peers: RemoteAgents): RemoteAgents {
   return {
     watch: (peer, topic, path, watcher) => {

@@ -7,7 +7,7 @@ import type { PeerId } from '../../../base/ids.ts';
 
 const NONCE_BYTES = 12;
 
-/** @param salt 32 hex digits */
+/** The nonce that commits to an uploader. @param salt 32 hex digits */
 export function nonceOf(uploader: PeerId, salt: string): Uint8Array {
   const text = new TextEncoder().encode(`hearsay/1 keeper uploader\0${uploader}${salt}`);
   return primitives().sha256(text).slice(0, NONCE_BYTES);

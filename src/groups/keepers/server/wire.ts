@@ -1,67 +1,69 @@
 /**
- * What members of a group and their keepers say to each other. A keeper is a friend's node that keeps sealed data for
- * groups that it is not in. Pure.
+ * The wire protocol between a group's members and its keepers (docs/protocol/keepers.md). A keeper is a friend's node
+ * that stores encrypted data for groups that it is not in. Sans-I/O.
  *
- * A group's place at a keeper is a shelf. On it stands a chain for each replica: sealed differences, numbered from 1,
- * each of which names the one before by its hash.
+ * A group has one encrypted store at a keeper, called `shelf` on the wire. It holds a chain for each replica: a
+ * hash-linked log of encrypted deltas, numbered from 1. The paths to watch are:
  *
  *   - `/shelf/<id>`: the {@link KeeperStoreState}, then the chains that changed.
- *   - `/shelf/<id>/<chain>`: the sealed summary of that chain, once.
- *   - `/shelf/<id>/<chain>/<number>`: the items after that one, then the number of the last one that came.
- *   - `/letters/<peer>`: the {@link MailboxItem}s for that peer, which asks itself, then each new one.
+ *   - `/shelf/<id>/<chain>`: the encrypted summary of that chain, once.
+ *   - `/shelf/<id>/<chain>/<number>`: the items after that one, then the number of the last one sent.
+ *   - `/letters/<peer>`: each waiting {@link MailboxItem}, then each new one. Only that peer may watch it.
  */
 
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 
-/** The agent that every node runs, unless its user says no. An app may have one that is called `keeper`. */
+/** The name of the keeper agent, which every node runs by default. An app may have an agent called `keeper`. */
 export const KEEPER = 'hearsay/keeper';
-/** The same for groups that the node is in: what its own apps do not open. */
+/** The name of the agent that stores shared data for the node's own groups, while its apps do not open them. */
 export const MEMBERS = 'hearsay/members';
 
-/** Its pokes: a {@link Put}, the id of a shelf, a {@link Post}, and the numbers of letters that we took. */
+/**
+ * The keeper's pokes. They carry a {@link Put}, a store's id, a {@link Post}, and the numbers of read mailbox items.
+ */
 export const PUT = 'put';
 export const CLOSE = 'close';
 export const POST = 'post';
 export const TOOK = 'took';
-/** Deletes the shelf of a file, by its id. Only for the person who put the file there. */
+/** The poke that deletes a file's store, by its id. Only the person who uploaded the file may send it. */
 export const RELEASE = 'release';
-/** A {@link Replacement}. Keepers of release 9ff840f refuse it as `forbidden`. */
+/** The poke with a {@link Replacement}. Keepers of release 9ff840f refuse it as `forbidden`. */
 export const REPLACE = 'replace';
-/** Deletes a shelf. Only for our own groups. */
+/** The poke that deletes a store. Only the node itself may send it. */
 export const DROP = 'drop';
 
-/** The only chain of a shelf that holds a file. */
+/** The id of the only chain in a store that holds a file. */
 export const FILE_CHAIN: string = '0'.repeat(16);
 
-/** Part of a difference, in an item. Its seal and its place in the chain need less than 100 bytes more. */
+/** The bytes of a delta in one item. Encryption and the hash link add less than 100 bytes. */
 export const PART_BYTES: number = 32 * 1024;
 export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
-/** With the largest item it fits a payload of 64 KiB. That of a full group's messages has 26,000 bytes. */
+/** The largest summary. With the largest item it fits a payload of 64 KiB. A full group's log needs 26,000 bytes. */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
 export const MAX_MAILBOX_ITEM_BYTES = 4_096;
 
-/** What a keeper says about a chain. */
+/** The state that a keeper reports for a chain. */
 export type ChainState = readonly [
-  /** Of the last item. 0 if there was none. */
+  /** The number of the last item, or 0 if there was none. */
   number: number,
   /** The hash of the last item, or "". */
   tip: string,
-  /** A keyed hash of what the chain adds up to. Members who have the same need no more. "" while a member is adding. */
+  /** A keyed hash of the chain's summary. A member with the same hash need not read. "" during an upload in parts. */
   mark: string,
-  /** All items together. */
+  /** The size of all items that no snapshot has superseded. */
   bytes: number,
-  /** There was no room for the oldest items. */
+  /** True if the keeper has evicted the oldest items. */
   isCut: boolean,
 ];
 
 export interface KeeperStoreState {
-  /** Nobody can put anything there any more. */
+  /** True if the store is read-only. */
   readonly isClosed: boolean;
-  /** By name. */
+  /** The state of each chain, by its id. */
   readonly chains: Readonly<Record<string, ChainState>>;
-  /** What the keeper's user is called, and where it can be dialled. Friends get both with the first state. */
+  /** The display name of the keeper's user, and the keeper's addresses. Friends get both with the first state. */
   readonly name?: unknown;
   readonly addresses?: unknown;
 }
@@ -69,54 +71,54 @@ export interface KeeperStoreState {
 export interface Put {
   readonly shelf: string;
   readonly chain: string;
-  /** The hash of the item that the member saw last. If there is another one, the keeper refuses with `behind`. */
+  /** The hash of the last item that the writer has read. If the tip is another, the keeper refuses with `behind`. */
   readonly after: string;
-  /** Empty if only the summary changes. */
+  /** The encrypted item. It is empty if only the summary changes. */
   readonly item: Uint8Array;
-  /** Sealed: what somebody has who has read everything. Empty with an empty mark, as long as more items follow. */
+  /** The encrypted summary of the whole chain. It is empty, as is the mark, while more parts follow. */
   readonly summary: Uint8Array;
   readonly mark: string;
-  /** How many of the last items add up to everything by themselves. 0 if all are needed. */
+  /** The number of parts of the snapshot that this item completes, or 0 if it completes none. */
   readonly whole: number;
-  /** A shelf that the writer knows. A new one counts against the share of the same friend. */
+  /** The id of an existing store. A new store then counts against the quota of the same friend. */
   readonly beside?: string | undefined;
 }
 
-/** Other bytes for an item, also on a closed shelf. Only for the device that uploaded it, see uploader.ts. */
+/** New bytes for an item, also in a closed store. Only its uploader may send them: see uploader-proof.ts. */
 export interface Replacement {
   readonly shelf: string;
   readonly chain: string;
   readonly number: number;
   /** Opens the commitment in the nonce of the item that is there. */
   readonly salt: string;
-  /** Of the same length. */
+  /** The new item, which must be as long as the stored one. */
   readonly item: Uint8Array;
 }
 
-/** A few bytes for one device alone. Writers send them to keepers. */
+/** A sealed box that a sender posts to one device's mailbox at a keeper. */
 export interface Post {
   readonly to: PeerId;
   readonly bytes: Uint8Array;
-  /** A shelf that the writer knows, unless it is a friend of the keeper. */
+  /** The id of an existing store, which authorises a sender that is no friend of the keeper. */
   readonly shelf: string;
 }
 
-/** The same letter, as its receiver gets it. */
+/** A posted sealed box, as its recipient gets it. */
 export interface MailboxItem {
-  /** For {@link TOOK}. */
+  /** The number by which {@link TOOK} acknowledges the item. */
   readonly number: number;
   readonly by: PeerId;
   readonly bytes: Uint8Array;
 }
 
-/** What a node keeps for others. */
+/** The amount of data that a node stores for others. */
 export interface KeeperUsage {
   readonly friends: number;
   readonly shelves: number;
   readonly bytes: number;
 }
 
-/** Keepers are no members, so they may say anything. */
+/** Validates a mailbox item from a keeper, which is no member, and is not trusted. */
 export function isMailboxItem(data: unknown): data is MailboxItem {
   const { number, by, bytes } = (data ?? {}) as Partial<Record<keyof MailboxItem, unknown>>;
   return isCount(number) && isPeerId(by) && isBytes(bytes) && bytes.length <= MAX_MAILBOX_ITEM_BYTES;

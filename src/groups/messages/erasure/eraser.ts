@@ -1,6 +1,6 @@
 /**
  * Erases the content of messages that were taken back, whichever of the two arrives first. `message-store.ts` stores
- * the result, and `take-backs.ts` has the rule. Sans-I/O.
+ * the result, and `take-backs.ts` has the rule.
  *
  * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
  * take-back that other members accept. An entry that loses its proof becomes a gap again, so no member offers an entry
