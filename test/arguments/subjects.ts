@@ -352,7 +352,7 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
     await node.join({ name: 'one' }),
     {
       backlog: internal,
-      bring: internal,
+      publishCopy: internal,
       feedFrom: internal,
       gossip: [bytes],
       leave: [],

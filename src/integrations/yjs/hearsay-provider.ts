@@ -49,10 +49,13 @@ export class HearsayProvider extends ProviderEmitter {
   /** A token for the latest call of `#emitState`. Earlier calls see that it has changed, and emit nothing. */
   #latestReport = {};
 
+  /** Connects at once. Several providers can share one name, and their documents then stay in sync. */
+  constructor(group: AnyGroup, doc: Y.Doc, name?: string);
   /**
-   * Connects at once. Several providers can share one name; their documents then stay in sync.
-   * @param isWatched whether to start {@link awareness} at once. `openDoc` has no use for it. @internal
+   * @param isWatched whether to start {@link awareness} at once. `openDoc` has no use for it.
+   * @internal
    */
+  constructor(group: AnyGroup, doc: Y.Doc, name: string, isWatched: boolean);
   constructor(group: AnyGroup, doc: Y.Doc, name: string = 'doc', isWatched: unknown = true) {
     super();
     expectGroup(group);

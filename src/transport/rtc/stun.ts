@@ -4,7 +4,7 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { parseIp } from '../address/ip.ts';
+import { isInRange, parseIp } from '../address/ip.ts';
 import type { Ip } from '../address/ip.ts';
 
 const REQUEST = 0x0001;
@@ -99,7 +99,8 @@ export class StunResponder {
 
 /** Encodes XOR-MAPPED-ADDRESS, which is masked so that no NAT on the path rewrites it (RFC 8489, 14.2). */
 function mappedAddress(ip: Ip, port: number, packet: Buffer): Buffer {
-  const groups = ip[5] === 0xffff ? ip.slice(6) : ip; // IPv4 comes in its mapped form.
+  // IPv4 comes in its mapped form, ::ffff:0:0/96.
+  const groups = isInRange(ip, [0, 0, 0, 0, 0, 0xffff, 0, 0], 96) ? ip.slice(6) : ip;
   const value = Buffer.alloc(4 + groups.length * 2);
   value[1] = groups.length === 2 ? 1 : 2;
   value.writeUInt16BE(port ^ packet.readUInt16BE(4), 2);

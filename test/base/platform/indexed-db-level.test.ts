@@ -23,8 +23,10 @@ test('whoever asks for keys does not get all values into memory: those of a film
   };
   const db = { transaction: () => ({ objectStore: () => store }) };
   Object.assign(globalThis, { indexedDB: { open: () => answer('open', db) } });
-  const { PageLevel } = (await import(file)) as { PageLevel: new (name: string, options: object) => Database };
-  const level = new PageLevel('films', { prefix: '' });
+  const { IndexedDbLevel } = (await import(file)) as {
+    IndexedDbLevel: new (name: string, options: object) => Database;
+  };
+  const level = new IndexedDbLevel('films', { prefix: '' });
   await level.open();
   expect(await level.keys({}).all()).toEqual([Uint8Array.of(7)]);
   expect(asked).toEqual(['open', 'keys']);

@@ -169,8 +169,9 @@ test('a keeper of release 9ff840f keeps files, and its refusal to delete one kee
   await befriend(await devices.start('cat', await versionOf(SECOND)), ann);
   const id = await share(hers, his, await hers.attach(photo(1)));
   await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true);
+  const pending = next(hers.keepers$, ([keeper]) => keeper?.hasAll === false);
   await hers.takeBack(id);
-  expect(hers.keepers[0]!.hasAll).toBe(false);
+  await pending;
   expect(await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true)).toMatchObject([{ name: 'cat' }]);
   expect(ann.reach.offline).toMatch(/You can go offline/);
 });

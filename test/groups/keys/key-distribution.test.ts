@@ -19,11 +19,11 @@ function annsMail(statementBytes: number, saved: ReadonlyMap<string, unknown> = 
   const members = {
     members: new Map([ANN, BOB].map((device) => [device, { device, isIn: true }])),
     secrets: [shortHash(SECRET)],
-    keyPapers: [new Uint8Array(statementBytes)],
-    ourPapers: [new Uint8Array(200)],
-    removalPapers: [],
+    keyProof: [new Uint8Array(statementBytes)],
+    profileProof: [new Uint8Array(200)],
+    removalProofs: [],
     mayRead: (device: PeerId) => device !== CAT,
-    letterKey: () => boxPublicKeyOf(SECRET),
+    sealedBoxKey: () => boxPublicKeyOf(SECRET),
   } as unknown as MembershipLog;
   const seen = { posts: [] as Post[], tooLarge: 0, nowMs: 0 };
   const mail = new KeyDistribution(

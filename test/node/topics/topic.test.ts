@@ -387,7 +387,7 @@ describe('events', () => {
       { type: 'NeighborUp', peer: bob.id },
       { type: 'NeighborUp', peer: cat.id },
       { type: 'NeighborDown', peer: bob.id, reason: 'left' },
-      { type: 'NeighborDown', peer: cat.id, reason: expect.stringMatching(/./) },
+      { type: 'NeighborDown', peer: cat.id, reason: expect.stringMatching(/^(?!kicked$)./) },
       { type: 'Left' },
     ]);
   });

@@ -21,6 +21,7 @@ test.each([
   ['192.0.2.1', '002000080001a147e112a643'],
   ['::ffff:192.0.2.1', '002000080001a147e112a643'],
   ['2001:db8:1234:5678:11:2233:4455:6677', '002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9'],
+  ['2001:db8:1234:5678:11:ffff:4455:6677', '002000140002a1470113a9faa5d3f179bc252979bed2b9d9'],
 ])('whoever asks from %s learns how we see it, as in RFC 5769', (host, mapped) => {
   const answer = new StunResponder().to(Buffer.from(`00010000${HEAD}`, 'hex'), { host, port: 32853 });
   expect(answer?.toString('hex')).toBe(`0101${(mapped.length / 2).toString(16).padStart(4, '0')}${HEAD}${mapped}`);

@@ -4,7 +4,7 @@ import type { Subscriber } from './subscriber.ts';
 
 export interface ListenersPort {
   up(peer: PeerId): void;
-  /** @param kicked whether the peer's last subscription had another `Ending` than `left` */
+  /** @param kicked whether this node ended the peer's last subscription */
   down(peer: PeerId, kicked: boolean): void;
 }
 
@@ -30,7 +30,7 @@ export class Listeners {
     const before = this.#open.get(peer) ?? 0;
     this.#open.set(peer, before + 1);
     if (before === 0) for (const port of this.#ports) port.up(peer);
-    subscriber.onEnd((how) => this.#ended(peer, how !== 'left'));
+    subscriber.onEnd((how) => this.#ended(peer, how === 'kicked' || how === 'slow-reader'));
   }
 
   #ended(peer: PeerId, kicked: boolean): void {

@@ -17,7 +17,7 @@ test('a question to a keeper whose link is lost ends with the link', () => {
     },
     ask: (_keeper: PeerId, shelf: string) => () => void ended.push(shelf),
   };
-  const port = { our: ANN, keepers, members: keepers, said: () => undefined } as unknown as KeeperAdapterPort;
+  const port = { our: ANN, keepers, members: keepers, runEvent: () => undefined } as unknown as KeeperAdapterPort;
   const talk = new KeeperAdapter(port);
   talk.perform({ type: 'ask', keeper: DAN, shelf: 'another', chain: 'log' });
   talk.perform({ type: 'follow', keeper: CAT, shelf: 'trip', isInside: false });
