@@ -60,7 +60,7 @@ export async function runRouters({ progress }) {
       ok &&= isSoon;
       cells.set(
         `${one}, ${other}`,
-        directMs === undefined ? `carried, ${seconds(linkedMs)}` : `**direct**, ${seconds(directMs)}`,
+        directMs === undefined ? `relayed, ${seconds(linkedMs)}` : `**direct**, ${seconds(directMs)}`,
       );
       progress(
         `${one}, ${other}: linked after ${seconds(linkedMs)}, directly after ${seconds(directMs)}${isSoon ? '' : ': TOO LATE'}`,

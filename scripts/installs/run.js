@@ -83,7 +83,7 @@ try {
   const commit = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' }).trim();
   const all = cases({ file, git: `git+file://${root.replace(/\/$/, '')}`, commit });
   const wanted = Object.entries(all).filter(([name]) => process.argv.length === 2 || process.argv.includes(name));
-  console.log('| with | |\n| --- | --- |');
+  console.log('| tool | setup |\n| --- | --- |');
   for (const [name, each] of wanted) {
     const fault = await attempt(name, { install: ['npm', 'install', file], ...each });
     console.log(`| ${name} | ${fault === '' ? each.how : '**fails**'} |`);

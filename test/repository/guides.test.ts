@@ -116,8 +116,8 @@ test('the React components show the chat and the list', async () => {
     import { openDoc } from 'hearsay/yjs';
     import { createElement } from 'react';
     import { act, create } from 'react-test-renderer';
-    import { Chat } from './two-friends-react.js';
-    import { List } from './shared-list-react.js';
+    import { Chat } from './group-chat-react.js';
+    import { List } from './shared-documents-react.js';
 
     globalThis.IS_REACT_ACT_ENVIRONMENT = true;
     const chat = await (await createNode({ dir: './react', name: 'Ann', listen: false })).group('chat');
