@@ -123,7 +123,7 @@ function breachesIn(files: readonly ts.SourceFile[]): string[] {
 
 test('each file that claims to be sans-I/O is', () => {
   const files = sources('src');
-  expect(files.filter(claims).length).toBeGreaterThan(50);
+  expect(files.filter(claims).length).toBeGreaterThan(150);
   expect(breachesIn(files)).toEqual([]);
 });
 

@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { admitOffline, membersOf } from '../../../../src/groups/devices/backup/offline-admission.ts';
 import { contextOf } from '../../../../src/groups/keys/credentials.ts';
 import { shortHash, signed } from '../../../../src/groups/keys/group-crypto.ts';
+import { protocolOf } from '../../../../src/groups/protocol.ts';
 import { concat } from '../../../../src/base/util/concat.ts';
 import { createIdentity } from '../../../../src/transport/identity.ts';
 import type { Identity } from '../../../../src/transport/identity.ts';
@@ -14,6 +15,7 @@ const [laptop, phone, spare, next] = Array.from({ length: 4 }, () => createIdent
   Identity,
 ];
 const group = { creator: laptop.id, secret: new Uint8Array(32).fill(1), rules: 2 };
+await protocolOf(group).load?.();
 const withPhone = admitOffline([], group, laptop, phone, 'Ann', 0);
 const inFile = admitOffline(withPhone, group, laptop, spare, 'backup', 0);
 const restored = admitOffline(inFile, group, spare, next, 'Ann', 0);
