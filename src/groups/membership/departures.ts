@@ -168,8 +168,8 @@ export class Departures {
     // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
       // Members may have seen message numbers that the removal deleted, so this device must not reuse them if it
-      // returns.
-      await this.#remember(members.members.get(our)!.upTo);
+      // returns. The creator is a member of an empty log, so it may write before members have told it any number.
+      await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
       return true;
     }
     const out = stayOut(group.shell!, our);

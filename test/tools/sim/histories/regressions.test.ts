@@ -506,3 +506,17 @@ test('a device that took over, left and is admitted again follows the owner of i
     ['join', { by: 'Ann', group: 'trip', who: 'Bob', as: 'trip' }],
     ['settle', {}],
   ]));
+
+test('a creator who was removed and is invited again uses no message number twice', () =>
+  expectToHold(103368, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['send', { by: 'Ann', group: 'trip', n: 3 }],
+    ['leave', { by: 'Ann2', group: 'trip', everywhere: true }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann', as: 'trip' }],
+    ['send', { by: 'Ann', group: 'trip', n: 4 }],
+    ['send', { by: 'Ann', group: 'trip', n: 5 }, 300],
+  ]));
