@@ -1,4 +1,4 @@
-/** Faults that groups, devices and keepers once had, or that protocol v3 rules out, each as the changes that cause it. */
+/** Faults that groups, devices and keepers once had, or that v3 rules out, each as the changes that cause it. */
 import type { Change } from './pool.ts';
 
 export interface Mutant {
@@ -175,7 +175,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'An admin can remove only those whom they let in, so the founder takes that right along',
     changes: [change('groups/membership/v3/authority.ts', 'this.isOfficer(person) || grant.line', 'grant.line')],
     checker: 'rights-hold',
-    seed: 100004,
+    seed: 100109,
   },
   'handover-demotes': {
     fault: 'A handover drops the admins',
@@ -183,13 +183,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       change('groups/membership/v3/role-statements.ts', '[...others, this.#terms.owner.id]', '[this.#terms.owner.id]'),
     ],
     checker: 'roles-hold',
-    seed: 100004,
+    seed: 100020,
   },
   'reader-writes-on': {
     fault: 'Members show what a reader wrote before hearing of that role',
     changes: [change('groups/roles/void-ranges.ts', 'return this.covers(entry.author, entry.number)', 'return false')],
     checker: 'readers-write-nothing',
-    seed: 100004,
+    seed: 100204,
   },
   'removed-keep-key': {
     fault: 'A removal under v3 leaves the key as it is',

@@ -4,7 +4,7 @@
  */
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { accessSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
 import type { Plugin } from 'esbuild';
@@ -26,7 +26,7 @@ const MACHINE: Readonly<Record<string, string>> = {
 };
 const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datachannel/*', '@multiformats/multiaddr'];
 /** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos. */
-const KEEPER_LIMITS = /^src\/(keep\/keeper-agent|groups\/kept-files)\.ts$/;
+const KEEPER_LIMITS = ['src/groups/keepers/server/keeper-agent.ts', 'src/groups/attachments/keeper-files.ts'];
 
 /** A history takes a second, and a shrink a minute. */
 const PATIENCE_MS = 15 * 60_000;
@@ -34,6 +34,8 @@ const PATIENCE_MS = 15 * 60_000;
 const JOBS_PER_PROCESS = 2_500;
 
 function simulated(root: string, changes: readonly Change[]): Plugin {
+  // Throws for a file that has moved, whose change would otherwise be skipped in silence.
+  for (const file of [...KEEPER_LIMITS, ...changes.map((change) => change.file)]) accessSync(join(root, file));
   const machine = (name: string) => ({ path: join(root, 'test/tools/sim/histories/machine', `${name}.ts`) });
   return {
     name: 'simulated',
@@ -48,7 +50,7 @@ function simulated(root: string, changes: readonly Change[]): Plugin {
           contents = contents.replace(code, () => changed);
         }
         return {
-          contents: KEEPER_LIMITS.test(file) ? contents.replaceAll('* 2 ** 20', '* 2 ** 14') : contents,
+          contents: KEEPER_LIMITS.includes(file) ? contents.replaceAll('* 2 ** 20', '* 2 ** 14') : contents,
           loader: 'ts',
         };
       });
@@ -94,7 +96,7 @@ export class Pool {
       '--max-semi-space-size=256',
       '--initial-old-space-size=1024',
       '--single-threaded-gc',
-      // No node outlives its history. V8 would drop the shapes of their objects, and the code that it compiled for them.
+      // No node outlives its history. V8 would drop the shapes of their objects, and the code for those shapes.
       '--retain-maps-for-n-gc=1000',
       '--no-flush-bytecode',
       ...(process.env['HISTORIES_FLAGS']?.split(' ') ?? []),

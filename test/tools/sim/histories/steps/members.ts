@@ -1,7 +1,7 @@
 /** Steps that change who is in a group. */
 import type { Device, Open } from '../device.ts';
 import type { Act, Admission, Data, Invitation, Room } from '../model.ts';
-import type { World } from '../world.ts';
+import type { Outcome, World } from '../world.ts';
 import { drawSuccessor, expectRight, isOfficer, personOf, roleAt } from './roles.ts';
 import { expectEffect, inGroup, kind, onDevice, running } from './step.ts';
 import type { Dice } from './step.ts';
@@ -85,7 +85,7 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
   if (as !== undefined && [...groups, ...me.hidden].includes(as))
     for (const one of rooms) one.brought.add(`${device.person}/${as}`);
   const wasKnown = users.has(device) || model.memoriesOf(device).has(room) || device.parent !== undefined;
-  for (const one of world.devices) if (one.person === device.person) doubtMembership(world, one, room);
+  world.devices.filter(({ person }) => person === device.person).forEach((one) => doubtMembership(world, one, room));
   const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
   const outcome = await world.meet(device, hostOf(world, device, invitation), () =>
     world.try(device, () => device.node!.accept<Data>(link, options)),
@@ -133,6 +133,21 @@ function coversAll({ model }: World, open: Open, person: string, devices: readon
 function isOrphan({ room, listed, isMember }: Open, { person }: Device): boolean {
   const isByFounder = room.admissionsOf(person).every(({ inviter }) => inviter.person === room.founder);
   return isMember && isByFounder && !listed.some((one) => one.person === room.founder);
+}
+
+/** Takes the settled roles of the remover and of the target, from before the call. */
+function expectRightToRemove(
+  world: World,
+  open: Open,
+  target: Device,
+  [ours, theirs]: readonly ReturnType<typeof roleAt>[],
+  outcome: Outcome<void>,
+): void {
+  // Members and readers remove those whom they let in, of which the model knows too little.
+  if (ours !== undefined && theirs !== undefined && (isOfficer(ours) || isOfficer(theirs)))
+    expectRight(world, open, `remove ${target.label}`, outcome, ours === 'owner' || !isOfficer(theirs));
+  if (outcome.is === 'refused' && world.strict.has('founder-gone') && !open.hasRoles && isOrphan(open, target))
+    world.model.broke('calls-take-effect', `nobody can remove ${target.label}, since the founder has left`);
 }
 
 export const MEMBERS = {
@@ -236,11 +251,7 @@ export const MEMBERS = {
       const outcome = await world.try(device, () => group.remove(person.me ? target.id : person.id, { now, unfriend }));
       if (outcome.is === 'done' && unfriend)
         expectEffect(world, device, 'unfriend', () => !pals.targets().includes(target.id));
-      // Members and readers remove those whom they let in, of which the model knows too little.
-      if (ours !== undefined && theirs !== undefined && !person.me && (isOfficer(ours) || isOfficer(theirs)))
-        expectRight(world, open, `remove ${whom}`, outcome, ours === 'owner' || !isOfficer(theirs));
-      if (outcome.is === 'refused' && world.strict.has('founder-gone') && !open.hasRoles && isOrphan(open, target))
-        model.broke('calls-take-effect', `nobody can remove ${whom}, since the founder has left`);
+      expectRightToRemove(world, open, target, person.me ? [] : [ours, theirs], outcome);
       if (outcome.is === 'refused' || (outcome.is === 'unknown' && outcome.code === 'HEARSAY_UNREACHABLE'))
         return undefined;
       act.outcome = outcome.is;
