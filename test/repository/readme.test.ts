@@ -6,7 +6,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import ts from 'typescript';
 import { DEFAULT_GOSSIP_CONFIG } from '../../src/wrapper/config.ts';
-import { builtFile, spawnFixture, spawnModule } from '../support/child.ts';
+import { spawnFixture } from '../support/child.ts';
 import { compileErrors, folderInPackage } from '../support/compile.ts';
 import {
   declaration,
@@ -29,8 +29,9 @@ const documents = new Map(
     .map((path) => [path, readFileSync(join(ROOT, path), 'utf8')]),
 );
 const textIn = (path: string): string => documents.get(path) ?? '';
-/** The TypeScript in the documents, and the JavaScript that says what it prints. */
+/** The TypeScript in the documents, and the JavaScript that says what it prints. front-page.test.ts runs the README. */
 const examples = [...documents]
+  .filter(([path]) => path !== 'README.md')
   .flatMap(([path, text]) =>
     [...text.matchAll(/^```(ts|js)\n(.*?)^```$/gms)].map(([, language, code = '']) => ({ path, language, code })),
   )
@@ -99,21 +100,6 @@ describe('the examples', () => {
     const errors = compileErrors(files);
     rmSync(folder, { recursive: true });
     expect(errors).toEqual([]);
-  });
-
-  test('the first code in the README lets two terminals talk', async () => {
-    const [, code = ''] = /^```js\n(.*?)^```$/ms.exec(textIn('README.md')) ?? [];
-    writeFileSync(builtFile('chat.js'), code);
-    const ann = spawnModule('chat.js', ['Ann'], directory);
-    const bob = spawnModule('chat.js', ['Bob', await ann.line((line) => line.startsWith('hearsay:invite'))], directory);
-    await bob.line((line) => line === 'Ann: Ann is here');
-    await ann.line((line) => line === 'Bob: Bob is here');
-    await Promise.all([ann.kill(), bob.kill()]);
-  });
-
-  test('llms.txt begins with the same program', () => {
-    const programs = ['README.md', 'llms.txt'].map((path) => /^```js\n(.*?)^```$/ms.exec(textIn(path))?.[1]);
-    expect(programs[1]).toBe(programs[0]);
   });
 
   test.each(examples.map((example, i) => ({ ...example, i })))(
