@@ -6,7 +6,7 @@ import { contextOf } from '../../../../src/groups/keys/credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-messages.ts';
 import { idOf } from '../../../../src/groups/messages/log.ts';
 import type { MessageChange, Entry } from '../../../../src/groups/messages/log.ts';
-import { AUTHOR_BYTES, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/group-crypto.ts';
+import { AUTHOR_BYTES, bodyOf, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
 import { Circle, Member, NOW } from '../../support/circle.ts';
 
@@ -296,6 +296,25 @@ test('more zeroed messages than a log has gaps do not give up an earlier message
   give(bob, cat, ann, 241, late.signed);
   circle.settle();
   expect(numbersAt(cat, ann)).toEqual(numbersAt(ann, ann));
+});
+
+test('a member cannot write as another one, or replay a message from another group', () => {
+  const [, ann, mal, cat] = circleOf('Ann', 'Mal', 'Cat');
+  cat.disconnect();
+  const genuine = say(ann, 'hi').signed;
+  const header = headerOf(genuine);
+  const signedBy = ({ identity }: Member, credentials: Member['credentials']): Uint8Array => {
+    const sign = (bytes: Uint8Array): Uint8Array => identity.sign(concat([contextOf(credentials, 'message'), bytes]));
+    return concat([signed(ann.identity.id, sign, bodyOf(header)), genuine.subarray(header.length)]);
+  };
+  meetSilently(cat, mal);
+  const textsAfter = (message: Uint8Array): readonly unknown[] => {
+    give(mal, cat, ann, 1, message);
+    return cat.texts;
+  };
+  expect(textsAfter(signedBy(mal, ann.credentials))).toEqual([]);
+  expect(textsAfter(signedBy(ann, { ...ann.credentials, secret: new Uint8Array(32) }))).toEqual([]);
+  expect(textsAfter(signedBy(ann, ann.credentials))).toEqual(['hi']);
 });
 
 test('a message in the format of v2 does not count with a signature of v3', () => {
