@@ -1,4 +1,4 @@
-// Writes what `npm run holds` found as a page of the docs.
+// Renders the results of `npm run holds` as docs/internals/fault-testing.md.
 const number = (value) => value.toLocaleString('en-GB');
 const list = (items) => [...new Set(items)].join(', ');
 const cell = (text) => text.replaceAll('|', '\\|').replaceAll(/\s+/g, ' ');
@@ -25,9 +25,9 @@ function checkersOf(runs) {
   return [
     '## Checkers',
     '',
-    'The [simulator of whole nodes](simulator.md#whole-nodes) checks these promises during each history.',
+    'The [simulator of whole nodes](simulator.md#whole-nodes) checks these invariants in each history.',
     '',
-    '| checker | promise |',
+    '| checker | invariant |',
     '|---|---|',
     ...Object.entries(checkers).map(([name, promise]) => `| \`${name}\` | ${promise} |`),
     '',
@@ -40,27 +40,32 @@ export function pageOf(results, { minutes, seed, machine, left }) {
   const faults = runs.flatMap((run) => run.faults.map((fault) => ({ ...run, fault })));
   const verdict = faults.length === 0 ? 'Everything held.' : 'Something did not hold.';
   return [
-    '# It holds',
+    '# Fault testing',
     '',
-    'hearsay promises that nothing gets lost and nothing comes twice. One command breaks nodes on purpose for as long as you say, and writes this page:',
+    '`npm run holds` injects faults into real and simulated nodes for a given time, and checks that no message is lost or delivered twice. It generates this page:',
     '',
     '```sh',
     'npm run holds -- --minutes 10',
     '```',
     '',
-    `**${verdict}** That was in ${number(runs.length)} runs within ${number(minutes)} min, on ${machine}.`,
+    `**${verdict}** The table covers ${number(runs.length)} runs in ${number(minutes)} min, on ${machine}.`,
     '',
-    '| what happens | what must hold | tried | seeds | faults |',
+    '| scenario | invariant | coverage | seeds | violations |',
     '|---|---|---|---|---|',
     ...[...results].map(([one, all]) => row(one, all)),
     '',
     ...(left.length === 0 ? [] : [`There was no time left for ${list(left.map(({ name }) => `\`${name}\``))}.`, '']),
     ...(faults.length === 0
       ? []
-      : ['## Faults', '', ...faults.map(({ fault, repeat }) => `- \`${repeat}\`: ${cell(fault).slice(0, 300)}`), '']),
-    `\`npm run holds -- --seed ${seed}\` does the same again. With \`--only kill\`, it does one thing alone: ${list(
+      : [
+          '## Violations',
+          '',
+          ...faults.map(({ fault, repeat }) => `- \`${repeat}\`: ${cell(fault).slice(0, 300)}`),
+          '',
+        ]),
+    `\`npm run holds -- --seed ${seed}\` repeats these runs. With \`--only kill\`, it runs a single scenario: ${list(
       [...results.keys(), ...left].map(({ name }) => `\`${name}\``),
-    )}. A seed decides what happens, and to whom. When it happens also depends on the machine, except in the [simulator](simulator.md).`,
+    )}. A seed determines the faults and their targets. Their timing also depends on the machine, except in the [simulator](simulator.md).`,
     '',
     ...checkersOf(runs),
   ].join('\n');

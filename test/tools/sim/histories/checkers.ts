@@ -24,7 +24,7 @@ const WEEK_MS = 7 * 24 * 3_600_000;
 
 export const CHECKERS = {
   'only-members-read': {
-    promise: 'A text of a group never reaches the app or the disk of a keeper, or of anybody who was never let in',
+    promise: 'The plaintext of a group never reaches the app or the disk of a keeper, or of anybody never admitted',
     *always({ model }) {
       for (const { device, said, where } of model.reads)
         if (!model.roomsFor(said).some((room) => room.wasOpenTo(device.person)))
@@ -32,7 +32,7 @@ export const CHECKERS = {
     },
   },
   'removed-read-nothing': {
-    promise: 'A person or device that was removed or has left reads nothing from those who have heard of it',
+    promise: 'A person or device that was removed or has left reads nothing from members who know of that',
     *always({ model }) {
       for (const { device, said, where } of model.reads) {
         const bar = said.bars.find((one) => model.keepsOut(one, device));
@@ -42,7 +42,7 @@ export const CHECKERS = {
     },
   },
   'new-key': {
-    promise: 'Whoever has heard of a removal or a leave never again seals a message with a key from before it',
+    promise: 'A device that knows of a removal or a leave never again encrypts a message with an earlier key',
     *always({ model, devices }) {
       for (const { said } of model.reads) {
         const isOlder = (bar: Bar): boolean => (said.keySince ?? Infinity) < bar.step;
@@ -53,7 +53,7 @@ export const CHECKERS = {
     },
   },
   'removed-stay-out': {
-    promise: 'No backup, sleeping device or old copy brings back a person or device that was removed or has left',
+    promise: 'No backup, offline device or old copy brings back a person or device that was removed or has left',
     *always(world) {
       yield* listedThoughOut(world, true);
     },
@@ -112,7 +112,7 @@ export const CHECKERS = {
     },
   },
   'causal-order': {
-    promise: 'An answer never comes before its question',
+    promise: 'Each message follows all messages that its author had seen',
     *always({ model, opens }) {
       for (const open of opens) {
         const [all, { room }] = [messagesIn(open, model), open];
@@ -126,7 +126,7 @@ export const CHECKERS = {
     },
   },
   'same-people': {
-    promise: 'All who take themselves for members see the same people, so whoever is out gets to know it',
+    promise: 'All devices that consider themselves members see the same people, so a removed one learns of it',
     *settled(world) {
       const peopleAt = ({ group }: Open): string =>
         String(group.people.map(({ devices }) => `(${labelsOf(world, devices)})`).sort());
@@ -135,7 +135,7 @@ export const CHECKERS = {
   },
   ...ROLE_CHECKERS,
   'members-stay': {
-    promise: 'Whoever was let in is a member until somebody removes them',
+    promise: 'An admitted person stays a member until somebody removes them',
     *settled({ model, opens }) {
       for (const room of model.rooms.values())
         for (const admission of room.admissions) {
@@ -169,7 +169,7 @@ export const CHECKERS = {
     },
   },
   'taken-back-for-good': {
-    promise: 'A message that was taken back goes everywhere, and never shows again',
+    promise: 'A message that was taken back disappears at all members, and never shows again',
     *always({ model, opens, nowMs }) {
       for (const open of opens) {
         const [{ shown, hidden }, all] = [model.memoryOf(open), messagesIn(open, model)];
@@ -298,13 +298,15 @@ export const CHECKERS = {
   'files-arrive': {
     promise: 'A file arrives unchanged from a member who has it, or from a keeper who was said to have all',
   },
-  'links-are-limited': { promise: 'A link lets in no more people than it has places, and nobody after `uninvite`' },
+  'links-are-limited': {
+    promise: 'An invite link admits no more people than it has places, and nobody after `uninvite`',
+  },
   'calls-take-effect': { promise: 'A call that resolves has had its effect, such as `part`, `mute` or `me.remove`' },
   'calls-end': { promise: 'Each call resolves or fails within ten minutes' },
   'clear-errors': { promise: 'A call fails only with a `HearsayError` that names no bug, and no invariant breaks' },
   'starts-again': { promise: 'A node starts after any crash' },
   'no-crash': { promise: 'No error goes uncaught, and no agent stops while its disk has room' },
-  'no-false-alarm': { promise: 'No honest member is called two-faced, or a sender of bad data' },
+  'no-false-alarm': { promise: 'No honest member is accused of equivocation, or of sending bad data' },
 } as const satisfies Record<string, Checker>;
 
 /** The first thing that is wrong. */
