@@ -1,5 +1,5 @@
 /** Reads and restores the seen-set of one agent as a stream, to move it to another machine. */
-import { bufferCount, concatMap, defer, from, lastValueFrom, reduce } from 'rxjs';
+import { bufferCount, concatMap, defer, from } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { expectMethods } from '../base/argument-checks.ts';
 import { expect } from '../base/errors.ts';
@@ -33,7 +33,9 @@ export function seenHandle(store: Store, agent: string): SeenHandle {
         bufferCount(BATCH_SIZE),
         concatMap(async (entries) => (await loadTransfer()).restoreSeen(store, agent, entries)),
       );
-      return lastValueFrom(counts$.pipe(reduce((sum, count) => sum + count, 0)));
+      let total = 0;
+      await counts$.forEach((count) => (total += count));
+      return total;
     },
   };
 }

@@ -103,10 +103,10 @@ const inBrowser = (): void => {
 
   test.each([
     { host: 'has', outcome: 'kept' },
-    { host: 'lacks', outcome: expect.stringMatching(/did not load.*keeper-code/) },
+    { host: 'lacks', outcome: expect.stringMatching(/did not load.*keeper-chunk/) },
   ])('a new group asks for the code for keepers once it has one, and the host $host it', async ({ host, outcome }) => {
     server.close();
-    const served = Object.entries(scripts).filter(([path]) => host === 'has' || !path.includes('keeper-code'));
+    const served = Object.entries(scripts).filter(([path]) => host === 'has' || !path.includes('keeper-chunk'));
     server = await serve(Object.fromEntries(served));
     const start = (): Promise<library.HearsayNode> =>
       createNode({ identity: createIdentity(), store: new MemoryLevel(), listen: 'ws://127.0.0.1:0' });
@@ -125,7 +125,7 @@ const inBrowser = (): void => {
       await atAnn.invite(),
       `keepers-${host}`,
     );
-    expect(server.requested.join()).not.toMatch(/keeper-code/);
+    expect(server.requested.join()).not.toMatch(/keeper-chunk/);
     const seen = await tab.run(
       async (link) => {
         const trip = await node.group('trip');
@@ -151,7 +151,7 @@ const inBrowser = (): void => {
       Object.assign(globalThis, { node: await hearsay.createNode({ dir: 'schemas' }), setTimeout: real });
       await (await node.group('trip')).send('plain');
     });
-    expect(server.requested.join()).not.toMatch(/schema-code/);
+    expect(server.requested.join()).not.toMatch(/schema-chunk/);
     const outcomes = await tab.run(async () => {
       const validate = (value: unknown) => (typeof value === 'string' ? { value } : { issues: [{ message: 'text' }] });
       const trip = await node.group('trip', { schema: { '~standard': { version: 1, vendor: '', validate } } });
