@@ -4,295 +4,178 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { runInNewContext } from 'node:vm';
 
-/** Limits beside the code that keeps them: by heading, what they bound and where they are. */
+/** Limits that are constants of other files: under each heading, a description and where the constant is. */
 const ELSEWHERE = {
-  Groups: [
-    [
-      'Messages on a device. Past it, whoever wrote most loses the oldest there.',
-      'groups/api/group-options.ts DEFAULT_RETENTION.messages',
-      'groups/api/group-options.ts DEFAULT_RETENTION.bytes',
-    ],
-    ['One message', 'base/limits.ts HARD_MAX_PAYLOAD_BYTES'],
-    [
-      'A message with `ephemeral: true`, with its signature and encryption',
-      'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
-    ],
-    ['How much smaller than that a status of `show` has to be', 'groups/presence/own-status.ts HEARTBEAT_BYTES'],
-    [
-      'Devices in all, and those that one person may let in',
-      'groups/membership/v1/v1-roster.ts MAX_DEVICES',
-      'groups/membership/v1/v1-roster.ts MAX_ADMITTED',
-    ],
-    [
-      'Messages with `ephemeral: true`: at once, and then a second',
-      'groups/presence/ephemeral-limiter.ts BURST',
-      'groups/presence/ephemeral-limiter.ts PER_SECOND',
-    ],
-    [
-      'Messages of all [apps in a group](../guides/wrap-your-app.md#in-a-group), as a share of `maxSavedBytes`: up to which a device writes, and up to which it stores those of others',
-      'groups/messages/app-entries.ts WRITE_SHARE',
-      'groups/messages/app-entries.ts STORE_SHARE',
-    ],
-    ['Share of the first of these at which apps get `nearly-full`', 'node/in-group/log-status.ts NEARLY_FULL_SHARE'],
-    [
-      'How much smaller than one message the data of an app have to be',
-      'node/in-group/message.ts ENTRY_OVERHEAD_BYTES',
-    ],
-    [
-      'Revoked messages of apps whose content a device keeps for agents',
-      'groups/messages/app-entries.ts MAX_REVOKED_BYTES',
-    ],
-    [
-      'Gaps in the messages of apps: those of one author that a device tracks, and those in one request',
-      'groups/messages/app-log.ts MAX_HOLES',
-      'groups/messages/app-entries.ts MAX_ASKED',
-    ],
-    [
-      'Invites, and removals, that one device can sign in a group without roles',
-      'groups/membership/statements.ts MAX_PER_GRANT',
-    ],
-    [
-      'Take-backs that members remember after the history has dropped them',
+  Groups: {
+    'Messages that a device stores by default': 'groups/api/group-options.ts DEFAULT_RETENTION.messages',
+    'Bytes of those messages, by default': 'groups/api/group-options.ts DEFAULT_RETENTION.bytes',
+    'One message': 'base/limits.ts HARD_MAX_PAYLOAD_BYTES',
+    'One ephemeral message, with its signature and encryption': 'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
+    'Overhead of a status of `show`, within that size': 'groups/presence/own-status.ts HEARTBEAT_BYTES',
+    'Ephemeral messages in a burst': 'groups/presence/ephemeral-limiter.ts BURST',
+    'Ephemeral messages a second, after that': 'groups/presence/ephemeral-limiter.ts PER_SECOND',
+    'Take-backs that members remember after the history has evicted them':
       'groups/messages/tombstones.ts MAX_TOMBSTONES',
-    ],
-    ['Headers without content that wait in memory for their take-back', 'groups/messages/erasure/eraser.ts MAX_BLANKS'],
-    [
-      'Live messages of a group whose ids a member holds in RAM, whatever `retention` says',
-      'runtime/broadcast/flooder.ts MAX_MESSAGES',
-    ],
-    ['Taken-back attachments of a group that `send` still refuses', 'groups/attachments/taken-back-files.ts MAX_SPENT'],
-    ['Schemas that look alike and share one object of a group', 'groups/api/schema-facades.ts MAX_SCHEMAS'],
-    [
-      'Values of one depth that are tested one by one for whether a schema needs them',
-      'marks/outgoing-data.ts MAX_SINGLY',
-    ],
-    ['Groups that were left offline, and whose goodbye waits', 'groups/invites/directory-agent.ts MAX_PENDING_LEAVES'],
-    ['Groups that were left, and whose goodbye a device remembers', 'groups/invites/directory-agent.ts MAX_PASTS'],
-    ['Messages that a device repairs after it ran on an old copy', 'groups/messages/forks.ts MAX_COMPARED'],
-    [
-      'Backups of one device that `me.revoke` can end in every group before they are used',
-      'groups/devices/revocation.ts MAX_DETAILED',
-    ],
-    [
-      'One value in a document. A larger one stays on its device.',
-      'integrations/yjs/shared-document.ts MAX_VALUE_BYTES',
-    ],
-    ['A difference of your own shared data', 'groups/sync/replicas.ts MAX_PACKED_BYTES'],
-  ],
-  'Groups with roles': [
-    [
-      'Devices and open places of links, and admissions on record. A node invites up to half of the second.',
-      'groups/membership/v3/v3-roster.ts MAX_OPEN',
-      'groups/membership/v3/evaluation.ts MAX_GRANTS',
-    ],
-    [
-      'Devices and backups of one person on record. A node links up to half of them.',
-      'groups/membership/v3/evaluation.ts MAX_CLAIMS',
-    ],
-    [
-      'Admissions, and removals, that one device has on record',
-      'groups/membership/v3/evaluation-turn.ts QUOTAS.add',
+    'Headers without content that wait in RAM for their take-back': 'groups/messages/erasure/eraser.ts MAX_BLANKS',
+    'Ids of live messages in RAM, whatever `retention` says': 'runtime/broadcast/flooder.ts MAX_MESSAGES',
+    'Messages that a device repairs after it ran on an old copy of its directory':
+      'groups/messages/forks.ts MAX_COMPARED',
+    'Schemas that look alike and share one object of a group': 'groups/api/schema-facades.ts MAX_SCHEMAS',
+    'Groups that were left offline, and whose goodbye waits': 'groups/invites/directory-agent.ts MAX_PENDING_LEAVES',
+    'Groups that were left, and whose goodbye a device remembers': 'groups/invites/directory-agent.ts MAX_PASTS',
+    'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
+    'One value in a document. A larger one stays on its device.': 'integrations/yjs/shared-document.ts MAX_VALUE_BYTES',
+    'One difference of a `Replica`': 'groups/sync/replicas.ts MAX_PACKED_BYTES',
+  },
+  'Groups with roles': {
+    'Devices and unused places of links': 'groups/membership/v3/v3-roster.ts MAX_OPEN',
+    'Admissions on record, including ended ones, up to which a node invites':
+      'groups/membership/v3/evaluation.ts MAX_GRANTS / 2',
+    'Admissions on record that members count': 'groups/membership/v3/evaluation.ts MAX_GRANTS',
+    'Admissions of other people that one device has on record': 'groups/membership/v3/evaluation-turn.ts QUOTAS.add',
+    'Own devices and backups that one device admits': 'groups/membership/v3/evaluation-turn.ts QUOTAS.claim / 2',
+    'Devices and backups of one person on record, up to which a node links more':
+      'groups/membership/v3/evaluation.ts MAX_CLAIMS / 2',
+    'Devices and backups of one person on record that members count': 'groups/membership/v3/evaluation.ts MAX_CLAIMS',
+    'Removals that one device has on record. Leaving needs none.':
       'groups/membership/v3/evaluation-turn.ts QUOTAS.remove',
-    ],
-    [
-      'Void messages of all readers in a group, and the bytes of those and of void app entries, each',
-      'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
-      'groups/roles/void-quota.ts MAX_VOID_BYTES',
-    ],
-    ['Readers that one device has made, and has on record', 'groups/membership/v3/evaluation-turn.ts QUOTAS.restrict'],
-    [
-      'Former members of one inviter whose messages stay, and the same from 1,024 admissions on',
+    'Demotions to reader that one device has on record': 'groups/membership/v3/evaluation-turn.ts QUOTAS.restrict',
+    'Promotions from reader that one device has on record': 'groups/membership/v3/evaluation-turn.ts QUOTAS.release',
+    'Void messages of all readers': 'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
+    'Bytes of void messages, and of void app entries, each': 'groups/roles/void-quota.ts MAX_VOID_BYTES',
+    'Former members of one inviter whose messages stay':
       'groups/membership/v3/garbage-collection.ts MAX_FORMER_AUTHORS',
+    'Former members of one inviter whose messages stay, from 1,024 admissions on':
       'groups/membership/v3/garbage-collection.ts MIN_FORMER_AUTHORS',
-    ],
-  ],
-  'Names and data': [
-    ['The name of a person, a group, a topic, an agent, a mark or a label', 'marks/names.ts MAX_NAME_BYTES'],
-    ['Labels of one friend', 'pals/core/lists.ts MAX_LISTS_PER_PAL'],
-    [
-      'Levels of nesting in data. A message in a group has one less, and a status two less.',
+  },
+  'Groups without roles': {
+    Devices: 'groups/membership/v1/v1-roster.ts MAX_DEVICES',
+    'Admissions, including those of departed devices': 'groups/membership/v2/evaluation.ts MAX_GRANTS',
+    'Devices that one person has let in and that are still members': 'groups/membership/v1/v1-roster.ts MAX_ADMITTED',
+    'Invites, and removals, that one device can ever sign. The last removal is for leaving.':
+      'groups/membership/statements.ts MAX_PER_GRANT',
+  },
+  'Apps in a group': {
+    'Share of `maxSavedBytes` up to which the apps of a device write': 'groups/messages/app-entries.ts WRITE_SHARE',
+    'Share of `maxSavedBytes` up to which it stores the app messages of others':
+      'groups/messages/app-entries.ts STORE_SHARE',
+    'Share of the quota for writing at which apps get `nearly-full`': 'node/in-group/log-status.ts NEARLY_FULL_SHARE',
+    "Overhead of an app's data, within the size of one message": 'node/in-group/message.ts ENTRY_OVERHEAD_BYTES',
+    'Content of revoked messages that a device retains for agents': 'groups/messages/app-entries.ts MAX_REVOKED_BYTES',
+    "Gaps in one author's app messages that a device tracks": 'groups/messages/app-log.ts MAX_HOLES',
+    'Gaps in one request': 'groups/messages/app-entries.ts MAX_ASKED',
+  },
+  'Names and data': {
+    'The name of a person, a group, a topic, an agent, a mark or a label': 'marks/names.ts MAX_NAME_BYTES',
+    'Labels of one friend': 'pals/core/lists.ts MAX_LISTS_PER_PAL',
+    'Levels of nesting in data. A message in a group has one less, and a status two less.':
       'marks/payload-format.ts MAX_DEPTH',
-    ],
-  ],
-  Invites: [
-    ['Characters of a link', 'pals/pasted-link.ts MAX_LINK_LENGTH'],
-    ['Characters of a pasted text in which a link is found', 'pals/pasted-link.ts MAX_TEXT_LENGTH'],
-    ['Links in a pasted text that are tried', 'pals/pasted-link.ts MAX_LINKS'],
-    ['People for one invite', 'pals/invite-table.ts MAX_PEOPLE'],
-    [
-      'How long it works, by default and at most',
-      'pals/invite-link.ts INVITE_LIFE_MS',
-      'pals/invites.ts MAX_INVITE_LIFE_MS',
-    ],
-    [
-      'Devices that a link for any member names, and their ids and addresses',
-      'groups/invites/any-member/link-format.ts MAX_CONTACTS',
-      'groups/invites/any-member/link-format.ts MAX_CONTACT_BYTES',
-    ],
-    [
-      'How long such a link keeps its places after it has expired, unless the inviter needs them',
+    'Values of one depth that are tested one by one for whether a schema needs them':
+      'marks/outgoing-data.ts MAX_SINGLY',
+  },
+  Invites: {
+    'People for one invite': 'pals/invite-table.ts MAX_PEOPLE',
+    'Lifetime of an invite, by default': 'pals/invite-link.ts INVITE_LIFE_MS',
+    'Longest lifetime of an invite': 'pals/invites.ts MAX_INVITE_LIFE_MS',
+    'Invites of one node. Past it, the one that expires first ends.': 'pals/invite-table.ts MAX_INVITES',
+    'Characters of a link': 'pals/pasted-link.ts MAX_LINK_LENGTH',
+    'Characters of a pasted text in which a link is found': 'pals/pasted-link.ts MAX_TEXT_LENGTH',
+    'Links in a pasted text that are tried': 'pals/pasted-link.ts MAX_LINKS',
+    'Devices that an `anyMember` link names': 'groups/invites/any-member/link-format.ts MAX_CONTACTS',
+    'Size of their ids and addresses': 'groups/invites/any-member/link-format.ts MAX_CONTACT_BYTES',
+    'Time for which an expired `anyMember` link holds its places, unless the inviter needs them':
       'groups/invites/any-member/link-keys.ts GRACE_MS',
-    ],
-    ['Such links whose attempts a newcomer remembers', 'groups/invites/any-member/link-redeemer.ts MAX_ATTEMPTS'],
-    ['Invites of one node. Past it, the one that expires first ends.', 'pals/invite-table.ts MAX_INVITES'],
-  ],
-  Files: [
-    ['One file', 'groups/files/attachment.ts MAX_FILE_BYTES'],
-    [
-      'Files of a new message that load by themselves, each, and how many',
-      'groups/files/group-files.ts LOADED_BYTES',
-      'groups/files/attachment.ts MAX_IN_MESSAGE',
-    ],
-    [
-      'A file name, in characters and in bytes',
-      'groups/files/attachment.ts MAX_NAME_CHARACTERS',
-      'groups/files/attachment.ts MAX_NAME_BYTES',
-    ],
-    ['Your files in one backup', 'groups/attachments/backed-up-files.ts MAX_BACKUP_BYTES'],
-    [
-      'Files that `notKept` lists, and their age',
-      'groups/attachments/keeper-files.ts MAX_RECENT',
-      'groups/attachments/keeper-files.ts RECENT_MS',
-    ],
-    ['Members that a file comes from at once', 'groups/files/download-scheduler.ts MAX_SOURCES'],
-    [
-      'The latest files of one person at friends who keep, in bytes and in number',
-      'groups/attachments/keeper-files.ts KEPT_BYTES',
-      'groups/attachments/keeper-files.ts MAX_KEPT',
-    ],
-  ],
-  Gossip: [
-    ['Blocked devices', 'pals/block-list.ts MAX_BLOCKED'],
-    ['Subscribers that an app recognises as returning', 'wrapper/saved/known-subscribers.ts MAX_KNOWN_SUBSCRIBERS'],
-    [
-      'Calls of an object between two snapshots, and newest calls that a snapshot leaves out',
-      'wrapper/object/replica.ts SNAPSHOT_EVERY',
-      'wrapper/object/replica.ts SNAPSHOT_LAG',
-    ],
-    [
-      'Calls that a start replays before it saves the state behind them, and the largest such state',
-      'wrapper/object/replica.ts TIP_AFTER',
-      'wrapper/object/replica.ts MAX_TIP_BYTES',
-    ],
-    [
-      'New messages after which an app writes a checkpoint of its log when it starts or closes',
-      'runtime/host/rumors/agent-rumors.ts CHECKPOINT_AT_REST',
-    ],
-    ['Hops of a message', 'base/limits.ts MAX_HOPS'],
-    ['Messages of one app that its node can still pass on', 'runtime/host/rumors/agent-rumors.ts MAX_RUMORS'],
-    [
-      'Old ones among them, for friends who are away',
-      'runtime/exchange/log.ts RETAINED_SHARE',
-      'runtime/exchange/peers.ts RETENTION_SECONDS',
-    ],
-    [
-      'The latest ones, for newcomers where anybody may listen',
+    '`anyMember` links whose attempts a newcomer remembers': 'groups/invites/any-member/link-redeemer.ts MAX_ATTEMPTS',
+  },
+  Files: {
+    'One file': 'groups/files/attachment.ts MAX_FILE_BYTES',
+    'Largest file that loads by itself, by default': 'groups/files/group-files.ts LOADED_BYTES',
+    'Files of one message that load by themselves': 'groups/files/attachment.ts MAX_IN_MESSAGE',
+    'Characters of a file name': 'groups/files/attachment.ts MAX_NAME_CHARACTERS',
+    'Size of a file name': 'groups/files/attachment.ts MAX_NAME_BYTES',
+    'Members from which a file loads at once': 'groups/files/download-scheduler.ts MAX_SOURCES',
+    'Your files in one backup': 'groups/attachments/backed-up-files.ts MAX_BACKUP_BYTES',
+    'Taken-back attachments of a group that `send` still refuses': 'groups/attachments/taken-back-files.ts MAX_SPENT',
+  },
+  Gossip: {
+    'Hops of a message': 'base/limits.ts MAX_HOPS',
+    'Blocked devices': 'pals/block-list.ts MAX_BLOCKED',
+    'Subscribers that an app recognises as returning': 'wrapper/saved/known-subscribers.ts MAX_KNOWN_SUBSCRIBERS',
+    'Messages in the log of one app, which its node can still forward':
+      'runtime/host/rumors/agent-rumors.ts MAX_RUMORS',
+    'Share of that log for older messages that offline friends are missing': 'runtime/exchange/log.ts RETAINED_SHARE',
+    'Time for which messages wait for an offline friend': 'runtime/exchange/peers.ts RETENTION_SECONDS',
+    'Age of the messages that a newcomer gets, where `tell` is `anybody`':
       'runtime/exchange/rumor-sender.ts RECENT_SECONDS',
-      'runtime/exchange/rumor-sender.ts MAX_RECENT',
-      'runtime/exchange/rumor-sender.ts MAX_RECENT_BYTES',
-    ],
-    [
-      'Messages of one app in RAM, and waiting for the disk. A peer that sends more loses its link.',
-      'runtime/host/rumors/agent-rumors.ts MAX_BYTES',
+    'Messages that such a newcomer gets': 'runtime/exchange/rumor-sender.ts MAX_RECENT',
+    'Bytes that such a newcomer gets': 'runtime/exchange/rumor-sender.ts MAX_RECENT_BYTES',
+    'Messages of one app in RAM': 'runtime/host/rumors/agent-rumors.ts MAX_BYTES',
+    'Messages of one app that wait for the disk. A peer that sends more loses its link.':
       'runtime/exchange/log.ts MAX_UNWRITTEN_BYTES',
-    ],
-    [
-      'Messages that a subscriber may leave unacknowledged, and with those that it asked for',
-      'runtime/exchange/peer.ts WINDOW',
-      'runtime/exchange/peer.ts MAX_IN_FLIGHT',
-    ],
-    [
-      'Offered messages that an app lacks. Past it, the peer that offered most loses its link.',
+    'Flow-control window: messages that a subscriber may leave unacknowledged': 'runtime/exchange/peer.ts WINDOW',
+    'That window, including the messages that the subscriber requested': 'runtime/exchange/peer.ts MAX_IN_FLIGHT',
+    'Offered messages that an app is missing. Past it, the peer that offered most loses its link.':
       'runtime/exchange/wanted-rumors.ts MAX_WANTED',
-    ],
-  ],
-  'Friends who keep': [
-    [
-      'Everything that a node keeps. Past it, the person who takes up most loses the oldest files, then the oldest messages.',
+    'New messages from which an app writes a checkpoint when it starts or closes':
+      'runtime/host/rumors/agent-rumors.ts CHECKPOINT_AT_REST',
+    'Calls of an object between two snapshots': 'wrapper/object/replica.ts SNAPSHOT_EVERY',
+    'Newest calls that a snapshot leaves out': 'wrapper/object/replica.ts SNAPSHOT_LAG',
+    'Calls that a start must replay to save the state after them': 'wrapper/object/replica.ts TIP_AFTER',
+    'Largest state that a start saves': 'wrapper/object/replica.ts MAX_TIP_BYTES',
+  },
+  Keepers: {
+    'Everything that a keeper stores. Past it, the person who takes most loses the oldest files, then the oldest messages.':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
-    ],
-    [
-      'Groups, documents of each, and how long an unused group stays',
+    'Stores at one keeper, one for each group key':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxShelves',
+    'Chains in one store, one for each replica such as a document':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxChains',
-      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',
-    ],
-    [
-      'Letters that wait for one device, and letters of one writer',
-      'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
-      'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
-    ],
-    [
-      'Friends whom a group asks, and who keep for it',
-      'groups/keepers/client/group-keepers.ts MAX_ASKED',
-      'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
-    ],
-    [
-      'Traffic of a group for [redactions](../guides/offline-delivery.md#messages-that-are-taken-back) at one keeper: at once, and then an hour',
-      'groups/keepers/redaction/uploads.ts BURST_BYTES',
-      'groups/keepers/redaction/uploads.ts HOURLY_BYTES',
-    ],
-    [
-      "Stretches of a group's chains in which a device can redact its uploads, and the items of each. Past it, it forgets the oldest.",
-      'groups/keepers/redaction/uploads.ts MAX_SPANS',
-      'groups/keepers/redaction/uploads.ts SPAN_ITEMS',
-    ],
-    ['One letter. More goes into several.', 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES'],
-    ['Keepers that are friends of other members only', 'groups/keepers/client/group-keepers.ts MAX_ANNOUNCED'],
-    [
-      'Keepers of departed members that a device still has to read',
-      'groups/keepers/client/former-keepers.ts MAX_FORMER',
-    ],
-    [
-      'Documents of other members that your apps do not open, and the members who keep yours',
+    'Time after which an unused store is deleted': 'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',
+    'The latest files of one person that keepers hold': 'groups/attachments/keeper-files.ts MAX_KEPT',
+    'Size of those files': 'groups/attachments/keeper-files.ts KEPT_BYTES',
+    'Further files that `notKept` lists': 'groups/attachments/keeper-files.ts MAX_RECENT',
+    'Age up to which `notKept` lists them': 'groups/attachments/keeper-files.ts RECENT_MS',
+    'Sealed boxes that wait for one device': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
+    'Sealed boxes of one writer': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
+    'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
+    'Friends whom a group asks to be keepers': 'groups/keepers/client/group-keepers.ts MAX_ASKED',
+    'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
+    'Keepers that are friends of other members only': 'groups/keepers/client/group-keepers.ts MAX_ANNOUNCED',
+    'Keepers of departed members that a device still has to read': 'groups/keepers/client/former-keepers.ts MAX_FORMER',
+    "Members that hold a device's documents without opening them": 'groups/keepers/client/group-keepers.ts MAX_MEMBERS',
+    'Documents of other members that a device holds without opening them':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
-      'groups/keepers/client/group-keepers.ts MAX_MEMBERS',
-    ],
-  ],
-  'One computer': [
-    [
-      'The wait before a [purge](storage.md#erased-content), purges in a row, and the pause between further ones',
-      'store/purge/purger.ts PURGE_DELAY_MS',
-      'store/purge/purger.ts PURGE_BURST',
-      'store/purge/purger.ts PURGE_INTERVAL_MS',
-    ],
-    ['Characters of a line on standard input', 'tools/cli/text-input.ts MAX_LINE_CHARACTERS'],
-    ['Characters that are read where the six words are asked for', 'tools/cli/commands/backup.ts MAX_TYPED'],
-    [
-      'A graph file of `hearsay sim`, its edges, and the characters of one line',
-      'tools/cli/commands/sim.ts MAX_GRAPH_BYTES',
-      'tools/sim/gossip/graphs.ts MAX_EDGES',
-      'tools/sim/gossip/graphs.ts MAX_LINE_LENGTH',
-    ],
-    [
-      'Characters and files of a message that you write in the page',
-      'tools/web/command-schema.ts MAX_TEXT',
-      'tools/web/command-schema.ts MAX_FILES',
-    ],
-    [
-      'The latest messages of a group that the page shows, and the characters of each',
-      'tools/web/group-observer.ts MAX_STORED',
-      'tools/web/message-text.ts MAX_SHOWN',
-    ],
-    ['The latest files that `/save` knows', 'tools/cli/chat/received-files.ts MAX_FILES'],
-    ['Files of one message that the page shows', 'tools/web/group-observer.ts MAX_FILES'],
-    [
-      'A turn of one peer, when many keep the node busy. Strangers share one.',
+    'Traffic for the redactions of one group at one keeper, in a burst':
+      'groups/keepers/redaction/uploads.ts BURST_BYTES',
+    'Traffic for redactions an hour, after that': 'groups/keepers/redaction/uploads.ts HOURLY_BYTES',
+    'Spans of its uploads that a device can redact. Past it, it forgets the oldest.':
+      'groups/keepers/redaction/uploads.ts MAX_SPANS',
+    'Items in one such span': 'groups/keepers/redaction/uploads.ts SPAN_ITEMS',
+  },
+  'Node, command and page': {
+    'Difference between the clocks of two nodes': 'transport/channel/certificate.ts CLOCK_TOLERANCE_MS',
+    'Sockets at one listening address, by default': 'transport/ws/ws.ts DEFAULT_MAX_SOCKETS',
+    'Time slice of one peer when many keep the node busy. Strangers share one.':
       'transport/links/read-scheduler.ts TURN_MS',
-    ],
-    ['Difference between the clocks of two nodes', 'transport/channel/certificate.ts CLOCK_TOLERANCE_MS'],
-    ['Connections at one listening address', 'transport/ws/ws.ts DEFAULT_MAX_SOCKETS'],
-    [
-      'Programs that control the node at once, and one request',
-      'node/control/server.ts MAX_CONNECTIONS',
-      'node/control/socket-path.ts MAX_REQUEST_BYTES',
-    ],
-    [
-      'Browsers that show its page, and what each may leave unread',
-      'tools/web/server/serve.ts MAX_PAGES',
-      'tools/web/server/serve.ts MAX_UNREAD_BYTES',
-    ],
-  ],
+    'Delay before a [purge](storage.md#erased-content)': 'store/purge/purger.ts PURGE_DELAY_MS',
+    'Purges in a burst': 'store/purge/purger.ts PURGE_BURST',
+    'Time between two purges, after that': 'store/purge/purger.ts PURGE_INTERVAL_MS',
+    'Commands that are connected to a node at once': 'node/control/server.ts MAX_CONNECTIONS',
+    'One request of a command': 'node/control/socket-path.ts MAX_REQUEST_BYTES',
+    'Characters of a line on standard input': 'tools/cli/text-input.ts MAX_LINE_CHARACTERS',
+    'Characters that are read for the six words of a backup': 'tools/cli/commands/backup.ts MAX_TYPED',
+    'The latest files that `/save` knows': 'tools/cli/chat/received-files.ts MAX_FILES',
+    'A graph file of `hearsay sim`': 'tools/cli/commands/sim.ts MAX_GRAPH_BYTES',
+    'Edges in an edge list': 'tools/sim/gossip/graphs.ts MAX_EDGES',
+    'Characters of one line of an edge list': 'tools/sim/gossip/graphs.ts MAX_LINE_LENGTH',
+    'Characters of a message that you write in the page': 'tools/web/command-schema.ts MAX_TEXT',
+    'Files of a message that you write in the page': 'tools/web/command-schema.ts MAX_FILES',
+    'The latest messages of a group that the page shows': 'tools/web/group-observer.ts MAX_STORED',
+    'Characters of one message that the page shows': 'tools/web/message-text.ts MAX_SHOWN',
+    'Files of one message that the page shows': 'tools/web/group-observer.ts MAX_FILES',
+    'Browsers that show the page at once': 'tools/web/server/serve.ts MAX_PAGES',
+    'Data that one of those browsers may leave unread': 'tools/web/server/serve.ts MAX_UNREAD_BYTES',
+  },
 };
 
 const PAGE = new URL('../docs/reference/limits.md', import.meta.url);
@@ -352,17 +235,20 @@ const fieldsOf = (constant) =>
     shown(name, value),
     docOf(name),
   ]);
-/** @param place the file and the constant, perhaps with a field */
+/** @param place the file and the constant, perhaps with a field and a divisor: `file.ts QUOTAS.claim / 2` */
 function shownAt(place) {
-  const [, file, name, field] = /^(.*) (\w+)\.?(\w*)$/.exec(place);
+  const [, file, name, field, divisor = 1] = /^(\S+) (\w+)(?:\.(\w+))?(?: \/ (\d+))?$/.exec(place);
   const value = valueOf(file, name);
-  return field === '' ? shown(name, value) : shown(field, value[field]);
+  return shown(field ?? name, (field === undefined ? value : value[field]) / divisor);
 }
-const rowsOf = (limits) => limits.map(([text, ...places]) => [text, places.map(shownAt).join('; ')]);
+const rowsOf = (limits) => Object.entries(limits).map(([text, place]) => [text, shownAt(place)]);
+/** The rows under each heading, after the row of column headings. */
 const tables = {
-  'You can change these': fieldsOf('DEFAULT_LIMITS'),
-  'These are fixed': fieldsOf('FIXED_LIMITS'),
-  ...Object.fromEntries(Object.entries(ELSEWHERE).map(([heading, limits]) => [heading, rowsOf(limits)])),
+  '`Limits`': [['option', 'default', 'meaning'], ...fieldsOf('DEFAULT_LIMITS')],
+  'Fixed limits': [['limit', 'value', 'meaning'], ...fieldsOf('FIXED_LIMITS')],
+  ...Object.fromEntries(
+    Object.entries(ELSEWHERE).map(([heading, limits]) => [heading, [['limit', 'value'], ...rowsOf(limits)]]),
+  ),
 };
 
 const before = readFileSync(PAGE, 'utf8');
@@ -372,7 +258,7 @@ for (const [heading, rows] of Object.entries(tables)) {
   if (intro === undefined) throw new Error(`docs/reference/limits.md has no heading "${heading}".`);
   const at = page.indexOf(intro) + intro.length;
   const rest = page.slice(at).replace(/^(\|.*\n)+/, '');
-  const lines = [['limit', 'value', ''].slice(0, rows[0].length), ...rows].map((row) => `| ${row.join(' | ')} |\n`);
+  const lines = rows.map((row) => `| ${row.join(' | ')} |\n`);
   lines.splice(1, 0, `|${'---|'.repeat(rows[0].length)}\n`);
   page = `${page.slice(0, at)}${lines.join('')}${rest}`;
 }

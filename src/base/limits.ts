@@ -106,9 +106,11 @@ const FIXED_LIMITS = {
   maxMissingPals: 128,
   /** Messages with unknown marks that one agent quarantines. The oldest are evicted first. */
   maxQuarantined: 1_000,
+  /** Total size of the quarantined messages of one agent. */
   maxQuarantinedBytes: 4_194_304,
   /** Messages that one agent holds for proxy passing. Past the limit, it publishes the oldest. */
   maxHeld: 1_000,
+  /** Total size of the messages that one agent holds for proxy passing. */
   maxHeldBytes: 16_777_216,
   /**
    * Size from which a forwarded message is offered by id first (lazy push). Smaller ones cost less than the round trip.
@@ -118,6 +120,7 @@ const FIXED_LIMITS = {
   maxWatchesPerPeer: 1_000,
   /** Unanswered pokes to one peer, and from one peer. */
   maxPendingPokes: 1_000,
+  /** Total size of the unread messages of one reader of a topic. */
   maxUnreadBytes: 8_388_608,
   /** How long a publication waits for the first neighbour (our choice: one dial that fails and one that succeeds). */
   neighborTimeoutMs: 10_000,
@@ -138,6 +141,7 @@ const FIXED_LIMITS = {
   maxHalfOpen: 64,
   /** Handshakes in progress with one IPv4 address or one IPv6 /64. */
   maxHalfOpenPerPrefix: 8,
+  /** How long a handshake may take. */
   handshakeTimeoutMs: 5_000,
   /** Unsent bytes at which a link counts as stalled: at least four times `maxBufferedBytes`. */
   maxStalledBytes: 4_194_304,
