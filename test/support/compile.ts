@@ -13,11 +13,14 @@ export function folderInPackage(): string {
   return mkdtempSync(join(ROOT, 'build', 'types-'));
 }
 
-/** @returns the errors, each as `path:line: TSxxxx text` */
-export function compileErrors(files: readonly string[]): string[] {
+/**
+ * @param compilerOptions replace those of tsconfig.json
+ * @returns the errors, each as `path:line: TSxxxx text`
+ */
+export function compileErrors(files: readonly string[], compilerOptions: object = {}): string[] {
   const folder = folderInPackage();
   try {
-    const config = { extends: join(ROOT, 'tsconfig.json'), include: [], files };
+    const config = { extends: join(ROOT, 'tsconfig.json'), compilerOptions, include: [], files };
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config));
     const { stdout } = spawnSync(process.execPath, [TSC, '-p', folder, '--pretty', 'false'], {
       cwd: ROOT,

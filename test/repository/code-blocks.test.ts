@@ -1,0 +1,195 @@
+/**
+ * Checks every code block of every Markdown file, by its language:
+ *
+ * - `ts` compiles as strictly as the project, and runs.
+ * - `js`, `jsx` and the new side of a `diff` compile against the package's types, without `strict`. A `js` block runs if
+ *   comments say what it prints. guides.test.ts and front-page.test.ts run the programs that need several terminals.
+ * - `sh` parses, and names only existing scripts. test/tools/cli/documents.test.ts checks its `hearsay` commands.
+ * - `json` parses.
+ * - `text` is output or notation. So is a block without a language, which only the protocol's pages may have.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, test } from '@jest/globals';
+import ts from 'typescript';
+import { spawnFixture } from '../support/child.ts';
+import { compileErrors, folderInPackage } from '../support/compile.ts';
+import { readPages } from '../support/markdown.ts';
+import type { CodeBlock } from '../support/markdown.ts';
+import { ROOT } from '../support/sources.ts';
+
+const pages = readPages();
+const blocks = pages.flatMap((page) => page.blocks);
+const blocksIn = (...languages: string[]): CodeBlock[] => blocks.filter(({ language }) => languages.includes(language));
+const placeOf = ({ path, line }: CodeBlock): string => `${path}:${line}`;
+
+const directory = mkdtempSync(join(tmpdir(), 'hearsay-blocks-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+/** The names that a JavaScript fragment may use without declaring them. */
+const CONTEXT = `
+  type Hearsay = typeof import('hearsay');
+  declare const createNode: Hearsay['createNode'], withGossip: Hearsay['withGossip'];
+  declare const HearsayProvider: typeof import('hearsay/yjs').HearsayProvider, Y: typeof import('yjs');
+  ${Object.entries({
+    "import('hearsay').HearsayNode": 'node ann bob',
+    "import('hearsay').Group<any>": 'group trip club street',
+    "import('hearsay').GossipApp & import('hearsay').ObjectApp<any>": 'app',
+    "import('hearsay').Topic": 'topic news archive',
+    "import('hearsay').Message<any>": 'message',
+    "import('hearsay').Person & import('hearsay').NearbyPerson": 'person',
+    "import('hearsay/yjs').HearsayProvider": 'provider',
+    "import('yjs').Doc": 'doc',
+    // These belong to the reader's own app, or to an editor.
+    any: 'show element user',
+  })
+    .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
+    .join('\n')}
+  ${['@tiptap/*', 'codemirror', 'quill*', 'y-*', 'react-dom/client', '*.jsx'].map((name) => `declare module '${name}';`).join('\n')}
+`;
+const JAVASCRIPT_OPTIONS = {
+  allowJs: true,
+  checkJs: true,
+  jsx: 'react-jsx',
+  lib: ['ES2023', 'ESNext.Disposable', 'DOM', 'DOM.AsyncIterable'],
+  noImplicitAny: false,
+  strictNullChecks: false,
+  exactOptionalPropertyTypes: false,
+  useUnknownInCatchVariables: false,
+  noImplicitReturns: false,
+  noPropertyAccessFromIndexSignature: false,
+  noUnusedLocals: false,
+  noUnusedParameters: false,
+};
+
+/** @returns the errors in these blocks, each with its line in the document */
+function errorsIn(given: readonly CodeBlock[], options?: object, context: string = ''): string[] {
+  const folder = folderInPackage();
+  try {
+    const files = given.map(({ language, code }, at) => {
+      const file = join(folder, `${at}.${language === 'diff' ? 'js' : language}`);
+      writeFileSync(file, language === 'diff' ? code.replace(/^(-.*|\+)/gm, '') : code);
+      return file;
+    });
+    writeFileSync(join(folder, 'context.d.ts'), context);
+    // With other options than its own, `src` has errors that say nothing about the blocks.
+    return compileErrors([...files, join(folder, 'context.d.ts')], options)
+      .filter((error) => options === undefined || error.startsWith(folder))
+      .map((error) =>
+        error.replace(folder, '').replace(/^.(\d+)\.\w+:(\d+)/, (_, at: string, line: string) => {
+          const block = given[Number(at)]!;
+          return placeOf({ ...block, line: block.line + Number(line) });
+        }),
+      );
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/**
+ * Uses all that llms.txt names: `group.send`, `createNode(…)`, `hearsay/yjs`. Its wrong lines
+ * come first in their table, and are left out.
+ */
+function namesForAssistants(): string {
+  const [before = '', wrong = ''] = pages.find(({ path }) => path === 'llms.txt')!.prose.split('| wrong | right |');
+  const spans = [
+    ...(before + wrong.replace(/^\|[^|]*\|/gm, '')).matchAll(/`([^`\n]+)`/g),
+  ].map(([, span = '']) => span);
+  const found = (pattern: RegExp): string[] => [
+    ...new Set(spans.flatMap((span) => [...span.matchAll(pattern)].map(([name]) => name))),
+  ];
+  const [members, functions, modules] = [
+    found(/\b(node|group|error)\.\w+\$?/g),
+    found(/(?<![.\w])[a-z]\w+(?=\()/g),
+    found(/^hearsay\/\w+$/g),
+  ];
+  expect([members.length > 10, functions.length > 4, modules.length > 2]).toEqual([true, true, true]);
+  return [
+    "import type { Group, HearsayError, HearsayNode } from 'hearsay';",
+    ...['hearsay', ...modules].map((name, i) => `import * as from${i} from '${name}';`),
+    'declare const [node, group, error]: [HearsayNode, Group, HearsayError];',
+    `const all = { ${['hearsay', ...modules].map((_, i) => `...from${i}`).join(', ')} };`,
+    ...[...members, ...functions.map((name) => `all.${name}`)].map((name) => `void ${name};`),
+  ].join('\n');
+}
+
+/** Runs an example in a directory. @returns its output */
+async function printed(code: string, name: string): Promise<string> {
+  const { outputText } = ts.transpileModule(code, {
+    compilerOptions: { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2023 },
+  });
+  const fixture = spawnFixture('fixtures/readme-block', [outputText, join(directory, name)]);
+  let text = '';
+  let stderr = '';
+  fixture.process.stdout?.on('data', (chunk: Buffer) => (text += chunk.toString()));
+  fixture.process.stderr?.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
+  expect({ ending: await fixture.ended, stderr }).toEqual({ ending: { code: 0, signal: null }, stderr: '' });
+  return text;
+}
+
+test('every block is closed, and has a language that this file checks', () => {
+  const known = new Set(blocksIn('ts', 'js', 'jsx', 'diff', 'sh', 'json', 'text'));
+  const isNotation = ({ path, language }: CodeBlock): boolean => language === '' && /^(docs\/)?protocol/i.test(path);
+  expect(known.size).toBeGreaterThan(80);
+  expect(blocks.filter((block) => !known.has(block) && !isNotation(block)).map(placeOf)).toEqual([]);
+  expect(pages.filter(({ prose }) => /^[ >]*(```|~~~)/m.test(prose)).map(({ path }) => path)).toEqual([]);
+});
+
+describe('the compiler', () => {
+  test('TypeScript compiles as strictly as the project, and all names in llms.txt exist', () => {
+    const names = { path: 'names in llms.txt', line: 0, language: 'ts', code: namesForAssistants() };
+    const wrong = { path: 'wrong', line: 0, language: 'ts', code: 'export const twice = (x) => 2 * x;' };
+    expect(blocksIn('ts').length).toBeGreaterThan(2);
+    expect(errorsIn([...blocksIn('ts'), names, wrong])).toEqual([expect.stringMatching(/^wrong:1: TS7006/)]);
+  });
+
+  test('JavaScript uses only exports, members and options that exist', () => {
+    const code = "import { join } from 'hearsay';\ntrip.sent('hello');\ntrip.invite({ persons: 2 });\nnowhere();";
+    const wrong = { path: 'wrong', line: 0, language: 'js', code };
+    // Without a schema, the data of a message have the type `unknown`, which JavaScript may read freely.
+    const errors = errorsIn([...blocksIn('js', 'jsx', 'diff'), wrong], JAVASCRIPT_OPTIONS, CONTEXT).filter(
+      (error) => !error.includes("type 'unknown'"),
+    );
+    expect(errors).toEqual([1, 2, 3, 4].map((line) => expect.stringMatching(`^wrong:${line}: `)));
+  });
+});
+
+describe('the programs', () => {
+  const programs = blocksIn('ts', 'js').filter(
+    // Some blocks of the README continue its first, so front-page.test.ts runs them.
+    ({ path, language, code }) => path !== 'README.md' && (language === 'ts' || code.includes('; // → ')),
+  );
+
+  test.each(programs)('the program at $path:$line prints what its comments say', async (block) => {
+    const { language, code } = block;
+    const name = placeOf(block).replace(/\W/g, '-');
+    const output = [...code.matchAll(/; \/\/ → (.*)$/gm)].map(([, line = '']) => `${line}\n`).join('');
+    expect(output).not.toBe('');
+    expect(await printed(code, name)).toBe(output);
+    // Readers start a whole program more than once, and it finds what it saved.
+    const hasSaved = readdirSync(join(directory, name)).length > 0;
+    if (language === 'js' && hasSaved) expect(await printed(code, name)).toBe(output);
+  });
+});
+
+test('shell blocks parse, and name only scripts that the repository has', () => {
+  const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { scripts: object };
+  const faults = blocksIn('sh').flatMap((block) => {
+    // `sh -n` runs nothing. It would read a placeholder such as <link> as two redirections.
+    const { stderr } = spawnSync('sh', ['-n'], { input: block.code.replace(/<[\w ]+>/g, 'x'), encoding: 'utf8' });
+    const named = block.code.match(/(?<=\bnpm run (?:--?\w+ )*)[a-z][\w:]*/g) ?? [];
+    const files = block.code.match(/(?<=\bnode )(?:bench|chaos|scripts)\/\S+/g) ?? [];
+    return [
+      ...(stderr === '' ? [] : [stderr]),
+      ...named.filter((name) => !(name in scripts)),
+      ...files.filter((file) => !existsSync(join(ROOT, file))),
+    ].map((fault) => `${placeOf(block)}: ${fault}`);
+  });
+  expect(faults).toEqual([]);
+});
+
+test('JSON blocks parse', () => {
+  for (const { code } of blocksIn('json')) expect(() => void JSON.parse(code)).not.toThrow();
+});

@@ -1,0 +1,122 @@
+/** Finds broken tables and broken links in every Markdown file of the repository. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { describe, expect, test } from '@jest/globals';
+import { parsePage, readPages } from '../support/markdown.ts';
+import type { Page } from '../support/markdown.ts';
+import { ROOT } from '../support/sources.ts';
+
+const pages = readPages();
+
+test('the pages include those at the top, in docs/ and in test/', () => {
+  expect(pages.map(({ path }) => path)).toEqual(
+    expect.arrayContaining(['README.md', 'llms.txt', 'docs/README.md', 'docs/reference/cli.md', 'test/rules.md']),
+  );
+});
+
+describe('tables', () => {
+  function brokenTables({ path, prose, tables }: Page): string[] {
+    const lines = prose.split('\n');
+    return tables.flatMap(({ line, rows }) => {
+      const [headings = [], delimiters = []] = rows;
+      // After a blank line, the remaining rows are a table without headings.
+      if (delimiters.length === 0 || !delimiters.every((cell) => /^:?-+:?$/.test(cell)))
+        return [`${path}:${line}: rows without column headings`];
+      return [
+        ...(headings.includes('') ? [`${path}:${line}: an empty column heading`] : []),
+        ...(rows.length === 2 ? [`${path}:${line}: no rows`] : []),
+        ...rows.flatMap(({ length }, at) =>
+          length === headings.length ? [] : [`${path}:${line + at}: ${length} cells under ${headings.length} headings`],
+        ),
+        ...((lines[line + rows.length - 1] ?? '').trim() === '' ? [] : [`${path}:${line + rows.length}: text in a table`]),
+      ];
+    });
+  }
+
+  test.each([
+    ['| a | b |\n|---|--:|\n| `x \\| y` | |\n\n```text\n| no table\n```\n', []],
+    ['| a | b |\n|---|---|\n| 1 | 2 |\n\n| 3 | 4 |\n', ['x:5: rows without column headings']],
+    ['| a | b |\n|---|---|\n\n| 1 | 2 |\n| 3 | 4 |\n', ['x:1: no rows', 'x:4: rows without column headings']],
+    ['| a | |\n|---|---|\n| 1 | 2 |\n', ['x:1: an empty column heading']],
+    ['| a | b |\n|---|---|\n| 1 |\n', ['x:3: 1 cells under 2 headings']],
+    ['| a | b |\n|---|---|\n| 1 | `x | y` |\n', ['x:3: 3 cells under 2 headings']],
+    ['| a | b |\n|---|---|\n| 1 | 2 |\nA sentence.\n', ['x:4: text in a table']],
+  ])('the check of %j finds %j', (text, faults) => {
+    expect(brokenTables(parsePage('x', text))).toEqual(faults);
+  });
+
+  test('every table has column headings, no blank line, and as many cells in each row', () => {
+    expect(pages.flatMap(({ tables }) => tables).length).toBeGreaterThan(100);
+    expect(pages.flatMap(brokenTables)).toEqual([]);
+  });
+});
+
+describe('links', () => {
+  /** As on GitHub, a repeated heading gets a number. */
+  function anchorsOf({ headings, prose }: Page): string[] {
+    const slugs = headings.map(({ title }) =>
+      title
+        .toLowerCase()
+        .replace(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
+    );
+    const numbered = slugs.map((slug, at) => {
+      const earlier = slugs.slice(0, at).filter((other) => other === slug).length;
+      return earlier === 0 ? slug : `${slug}-${earlier}`;
+    });
+    return [...numbered, ...[...prose.matchAll(/<a id="([\w-]+)">/g)].map(([, id = '']) => id)];
+  }
+
+  /** Inline links, link definitions, and the attributes of HTML tags, without those that have a URL scheme. */
+  function linksOf({ path: from, prose }: Page): { from: string; to: string; anchor: string }[] {
+    return [...prose.matchAll(/(?:\]\(|^\[[^\]^]+\]: |\b(?:src|srcset|href)=")([^)"\s]+)/gm)]
+      .filter(({ index }) => prose.slice(prose.lastIndexOf('\n', index) + 1, index).split('`').length % 2 === 1)
+      .map(([, target = '']) => target)
+      .filter((target) => !/^[a-z]+:/.test(target))
+      .map((target) => target.split('#'))
+      .map(([path = '', anchor = '']) => ({ from, to: path === '' ? from : posix.join(from, '..', path), anchor }));
+  }
+
+  function brokenLinks(page: Page): string[] {
+    return linksOf(page).flatMap(({ from, to, anchor }) => {
+      const target = [page, ...pages].find(({ path }) => path === to);
+      if (target === undefined && !existsSync(join(ROOT, to))) return [`${from}: no file ${to}`];
+      const hasAnchor = anchor === '' || (target !== undefined && anchorsOf(target).includes(anchor));
+      return hasAnchor ? [] : [`${from}: no heading ${to}#${anchor}`];
+    });
+  }
+
+  const links = pages.flatMap(linksOf);
+
+  test.each([
+    ['# A\n# A\n[a](#a) [b](#a-1) [c](../LICENSE) [d](https://example.org/#x) `<img src="x">`', []],
+    ['[a](gone.md)', ['docs/x: no file docs/gone.md']],
+    ['<img src="gone.webp">', ['docs/x: no file docs/gone.webp']],
+    ['[a](README.md#gone)', ['docs/x: no heading docs/README.md#gone']],
+    ['```sh\n# comment\n```\n[a](#comment)', ['docs/x: no heading docs/x#comment']],
+  ])('the check of %j finds %j', (text, faults) => {
+    expect(brokenLinks(parsePage('docs/x', text))).toEqual(faults);
+  });
+
+  test('every link leads to an existing file and heading', () => {
+    expect(links.length).toBeGreaterThan(400);
+    expect(pages.flatMap(brokenLinks)).toEqual([]);
+  });
+
+  test('published documents link only to published files', () => {
+    const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { files: readonly string[] };
+    const packed = (path: string): boolean =>
+      ['README.md', 'LICENSE'].includes(path) || files.some((each) => path === each || path.startsWith(`${each}/`));
+    expect(links.filter(({ from, to }) => packed(from) && !packed(to))).toEqual([]);
+    // The animation in the README is the one exception: it would add 1 MB to each install.
+    expect(files.filter((each) => each.startsWith('!'))).toEqual(['!docs/pictures/page-moving.webp']);
+  });
+
+  test('every document in docs/ is linked from the README, the index or PROTOCOL.md', () => {
+    const linked = links
+      .filter(({ from }) => ['README.md', 'docs/README.md', 'PROTOCOL.md'].includes(from))
+      .map(({ to }) => to);
+    const paths = pages.map(({ path }) => path);
+    expect(paths.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual([]);
+  });
+});

@@ -1,0 +1,220 @@
+/**
+ * Compares docs/reference with the exported types. The pages follow these conventions:
+ *
+ * - An export has a heading that is its name in backticks, or a row in a table whose first column is `export`.
+ * - Its section ends at the next heading that is an export's, or that is not below its own.
+ * - There, a table whose first column is `member`, `option`, `field`, `method` or `handler` lists its members.
+ * - A table whose first column is `value` or `code` lists the string literals of a union.
+ * - A table whose first column is a member in backticks lists that member's values. If the second column is `fields`,
+ *   each row is one case of a discriminated union.
+ */
+import { spawnSync } from 'node:child_process';
+import { describe, expect, test } from '@jest/globals';
+import { DEFAULT_SIMULATE_OPTIONS } from '../../src/tools/sim/index.ts';
+import { DEFAULT_GOSSIP_CONFIG } from '../../src/wrapper/config.ts';
+import { parsePage, readPages, spansIn } from '../support/markdown.ts';
+import type { Page, Table } from '../support/markdown.ts';
+import { entryPoints, publicExports } from '../support/public-api.ts';
+import type { PublicExport } from '../support/public-api.ts';
+import { ROOT, sources, stringsAssigned, stringsIn, stringsPassed } from '../support/sources.ts';
+
+/** The place that documents one export. */
+interface Section {
+  readonly name: string;
+  readonly path: string;
+  readonly text: string;
+  readonly tables: readonly Table[];
+}
+
+const MEMBER_COLUMNS = ['member', 'option', 'field', 'method', 'handler'];
+const VALUE_COLUMNS = ['value', 'code'];
+
+// test/tools/cli/documents.test.ts compares the page of the command with `--help`.
+const pages = readPages('docs/reference').filter(({ path }) => !path.endsWith('/cli.md'));
+const api = publicExports();
+const sections = pages.flatMap(sectionsOf);
+
+const columnOf = (table: Table): string => table.rows[0]?.[0] ?? '';
+const sectionOf = (name: string): Section => sections.find((section) => section.name === name)!;
+const exportOf = (name: string): PublicExport => api.find((one) => one.name === name)!;
+
+/** The first identifier of a span such as `invite({ people })` or `files.quota`, or a literal without its quotes. */
+function nameIn(span: string): string {
+  return /[\w$-]+/.exec(span)?.[0] ?? span;
+}
+
+/** The rows of the tables with one of these first columns. */
+function rowsOf(tables: readonly Table[], columns: readonly string[]): (readonly string[])[] {
+  return tables.filter(({ rows }) => columns.includes(rows[0]?.[0] ?? '')).flatMap(({ rows }) => rows.slice(2));
+}
+
+function listed(tables: readonly Table[], columns: readonly string[]): string[] {
+  return rowsOf(tables, columns).flatMap(([cell = '']) => spansIn(cell));
+}
+
+function sectionsOf({ path, prose, headings, tables }: Page): Section[] {
+  const lines = prose.split('\n');
+  const isExport = (title: string): boolean => /^`\w+`$/.test(title);
+  const underHeadings = headings.flatMap(({ line, level, title }) => {
+    if (!isExport(title)) return [];
+    const next = headings.find((other) => other.line > line && (other.level <= level || isExport(other.title)));
+    const end = next?.line ?? lines.length + 1;
+    const inside = tables.filter((table) => table.line > line && table.line < end);
+    return [{ name: nameIn(title), path, text: lines.slice(line, end - 1).join('\n'), tables: inside }];
+  });
+  const inRows = rowsOf(tables, ['export']).flatMap(([cell = '', ...others]) =>
+    spansIn(cell).map((span) => ({ name: nameIn(span), path, text: others.join(' '), tables: [] })),
+  );
+  return [...underHeadings, ...inRows];
+}
+
+/** Members, nested options and values that the type has, and its section does not. */
+function omissions({ members, values, cases }: PublicExport, { text, tables }: Section): string[] {
+  const words = new Set(spansIn(text).flatMap((span) => span.match(/[\w$-]+|[\w:]+/g) ?? []));
+  const spans = new Set(spansIn(text));
+  const isNamed = (word: string): boolean => words.has(word) || spans.has(word);
+  const inRows = new Set(listed(tables, MEMBER_COLUMNS).map(nameIn));
+  const hasCases = cases.length > 1 && tables.some(({ rows }) => rows[0]?.[1] === 'fields');
+  return [
+    ...[...members].flatMap(([name, { isInherited, words: nested }]) => [
+      ...(isInherited || hasCases || inRows.has(name) ? [] : [`has no row for ${name}`]),
+      ...nested.filter((word) => !isNamed(word)).map((word) => `does not name ${word} of ${name}`),
+    ]),
+    ...values.filter((value) => !isNamed(value)).map((value) => `does not name the value ${value}`),
+  ];
+}
+
+/** Members, nested options and values that the section lists, and the type does not have. */
+function inventions({ members, values }: PublicExport, { tables }: Section): string[] {
+  const spans = listed(tables, MEMBER_COLUMNS);
+  const ofMembers = spans.flatMap((span, at) => {
+    const member = members.get(nameIn(span));
+    if (member === undefined) return [`lists the unknown member ${span}`];
+    if (spans.indexOf(span) < at) return [`lists ${span} twice`];
+    const nested = span.match(/(?<=\.|\{[^}]*?)\b\w+/g) ?? [];
+    return nested.filter((word) => !member.words.includes(word)).map((word) => `lists the unknown ${word} in ${span}`);
+  });
+  const ofValues = tables.flatMap((table) => {
+    const [member] = spansIn(columnOf(table));
+    const allowed = VALUE_COLUMNS.includes(columnOf(table))
+      ? [...values, 'false']
+      : columnOf(table) === `\`${member}\``
+        ? members.has(member!)
+          ? members.get(member!)!.values
+          : []
+        : undefined;
+    const named = listed([table], [columnOf(table)]).map(nameIn);
+    return named.filter((value) => allowed?.includes(value) === false).map((value) => `lists the unknown value ${value}`);
+  });
+  return [...ofMembers, ...ofValues];
+}
+
+/** Differences between the cases of a discriminated union and the rows of its table. */
+function wrongCases({ cases }: PublicExport, { tables }: Section): string[] {
+  const table = tables.find(({ rows }) => rows[0]?.[1] === 'fields');
+  if (table === undefined) return [];
+  const tag = nameIn(columnOf(table));
+  const describe = (value: string, fields: Iterable<string>): string =>
+    `${value} with ${[...fields].filter((field) => field !== tag).sort().join(', ')}`;
+  const real = cases.flatMap((one) => (one.get(tag) ?? []).map((value) => describe(value, one.keys())));
+  const written = table.rows
+    .slice(2)
+    .flatMap(([values = '', fields = '']) => spansIn(values).map((value) => describe(value, spansIn(fields))));
+  return [
+    ...real.filter((one) => !written.includes(one)).map((one) => `has no row for ${one}`),
+    ...written.filter((one) => !real.includes(one)).map((one) => `lists the unknown case ${one}`),
+  ];
+}
+
+function faultsOf(section: Section): string[] {
+  const one = exportOf(section.name);
+  return [omissions, inventions, wrongCases].flatMap((check) => check(one, section));
+}
+
+describe('the exports', () => {
+  test('the compiler finds all seven entry points, and the members of their types', () => {
+    expect(new Set(api.map(({ entry }) => entry)).size).toBe(7);
+    expect(entryPoints().size).toBe(7);
+    expect(exportOf('Group').members.get('invite')?.words).toContain('anyMember');
+    expect(exportOf('PalsHandle').members.get('invite')?.words).toContain('ttlMs');
+    expect(exportOf('HearsayProvider').members.get('once')?.isInherited).toBe(false);
+    expect(exportOf('GossipApp').members.get('poke')?.isInherited).toBe(true);
+    expect(exportOf('Transport').members.has('meet')).toBe(false);
+    expect(exportOf('ErrorCode').values).toContain('HEARSAY_CLOSED');
+  });
+
+  test('the reference has every export exactly once, and no other', () => {
+    expect(sections.map(({ name }) => name).sort()).toEqual(api.map(({ name }) => name).sort());
+  });
+
+  test('the exports of each further entry point stand on its own page', () => {
+    const pageOf = (entry: string): string => `docs/reference/${entry.slice(8).replace('sim', 'simulation')}.md`;
+    const misplaced = api.filter(({ name, entry }) => entry !== 'hearsay' && sectionOf(name).path !== pageOf(entry));
+    expect(misplaced.map(({ name }) => name)).toEqual([]);
+  });
+
+  test('each section lists exactly the members and values of its type', () => {
+    const known = sections.filter(({ name }) => api.some((one) => one.name === name));
+    expect(known.flatMap((one) => faultsOf(one).map((fault) => `${one.path}: ${one.name} ${fault}`))).toEqual([]);
+  });
+
+  test('no table of members or values stands outside the section of a type', () => {
+    const checked = new Set(sections.flatMap(({ tables }) => tables));
+    const strays = pages.flatMap(({ path, tables }) =>
+      tables
+        .filter((table) => !checked.has(table) && [...MEMBER_COLUMNS, ...VALUE_COLUMNS].includes(columnOf(table)))
+        .map(({ line }) => `${path}:${line}`),
+    );
+    expect(strays).toEqual([]);
+  });
+
+  test.each([
+    ['Message', '| `isNew` |', '| `isFresh` |', ['has no row for isNew', 'lists the unknown member isFresh']],
+    ['Message', '| `kept` |', '| `kept`, `at` |', ['lists at twice']],
+    ['Message', 'and `me`,', 'and,', ['does not name me of from']],
+    ['Group', '`remove({ unfriend })`', '`remove({ block })`', ['does not name unfriend of remove', 'lists the unknown block in remove({ block })']],
+    ['GroupOptions', '| `files.load` |', '| `files.load`, `files.max` |', ['lists the unknown max in files.max']],
+    ['GroupEvent', '| `stopped` |', '| `halted` |', ['does not name stopped of name', 'lists the unknown value halted']],
+    ['DownReason', '| `lost` |', '| `gone` |', ['does not name the value lost', 'lists the unknown value gone']],
+    ['TopicEvent', '| `Missed` | `count` |', '| `Missed` | |', ['has no row for Missed with count', 'lists the unknown case Missed with ']],
+  ])('in %s, a change of %s to %s is found', (name, from, to, faults) => {
+    const text = `## \`${name}\`\n${sectionOf(name).text.replace(from, to)}`;
+    expect(faultsOf(sectionsOf(parsePage('changed.md', text))[0]!)).toEqual(faults);
+  });
+});
+
+describe('values that the types do not have', () => {
+  test('limits.md has the limits of the code', () => {
+    const { status, stderr } = spawnSync(process.execPath, ['scripts/limits.js', '--check'], {
+      cwd: ROOT,
+      encoding: 'utf8',
+    });
+    expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+  });
+
+  test.each([
+    ['GossipConfig', DEFAULT_GOSSIP_CONFIG],
+    ['ScenarioOptions', DEFAULT_SIMULATE_OPTIONS],
+  ])('%s has the defaults of the code', (name, defaults) => {
+    const rows = rowsOf(sectionOf(name).tables, ['option']);
+    const written = rows.map(([option = '', value]) => [nameIn(option), value]);
+    const real = Object.entries(defaults as object)
+      .filter(([, value]) => typeof value !== 'function')
+      .map(([option, value]) => [option, `\`${JSON.stringify(value).replaceAll('"', "'").replaceAll(',', ', ')}\``]);
+    expect(written).toEqual(expect.arrayContaining(real));
+  });
+
+  test('AgentEvent lists every name that the code reports, and only strings that the code has', () => {
+    const code = sources('src/wrapper', 'src/runtime/host', 'src/network/peers', 'src/node').filter(
+      ({ fileName }) => !fileName.startsWith('src/node/topics/'),
+    );
+    const reported = [...stringsAssigned(code, 'name'), ...stringsPassed(code, ['#report'])].filter((name) =>
+      /^[a-z-]+$/.test(name),
+    );
+    const strings = new Set([...code, ...sources('src/groups/devices')].flatMap(stringsIn));
+    const written = listed(sectionOf('AgentEvent').tables, ['`name`']);
+    expect(new Set(reported).size).toBeGreaterThan(10);
+    expect(reported.filter((name) => !written.includes(name))).toEqual([]);
+    expect(written.filter((name) => !strings.has(name))).toEqual([]);
+  });
+});
