@@ -21,7 +21,10 @@ import type { CodeBlock } from '../support/markdown.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();
-const blocks = pages.flatMap((page) => page.blocks);
+// Some programs of the README continue its first, so front-page.test.ts joins them, and runs every one.
+const blocks = pages
+  .flatMap((page) => page.blocks)
+  .filter(({ path, language }) => path !== 'README.md' || language !== 'js');
 const blocksIn = (...languages: string[]): CodeBlock[] => blocks.filter(({ language }) => languages.includes(language));
 const placeOf = ({ path, line }: CodeBlock): string => `${path}:${line}`;
 
@@ -35,15 +38,17 @@ const CONTEXT = `
   declare const HearsayProvider: typeof import('hearsay/yjs').HearsayProvider, Y: typeof import('yjs');
   ${Object.entries({
     "import('hearsay').HearsayNode": 'node ann bob',
-    "import('hearsay').Group<any>": 'group trip club street',
+    "import('hearsay').Group<any>": 'group trip chat club street',
     "import('hearsay').GossipApp & import('hearsay').ObjectApp<any>": 'app',
     "import('hearsay').Topic": 'topic news archive',
     "import('hearsay').Message<any>": 'message',
     "import('hearsay').Person & import('hearsay').NearbyPerson": 'person',
     "import('hearsay/yjs').HearsayProvider": 'provider',
     "import('yjs').Doc": 'doc',
+    "import('hearsay').Marks<any>": 'marks',
+    string: 'link',
     // These belong to the reader's own app, or to an editor.
-    any: 'show element user',
+    any: 'tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}
@@ -63,6 +68,8 @@ const JAVASCRIPT_OPTIONS = {
   noUnusedLocals: false,
   noUnusedParameters: false,
 };
+/** Errors that only a cast would remove: reading untyped data, also in a schema, and the DOM's general `Element`. */
+const NEEDS_A_CAST = /type '(unknown|Element)'|is not assignable to type 'RuledMark<Schema> \| Schema'/;
 
 /** @returns the errors in these blocks, each with its line in the document */
 function errorsIn(given: readonly CodeBlock[], options?: object, context: string = ''): string[] {
@@ -94,9 +101,7 @@ function errorsIn(given: readonly CodeBlock[], options?: object, context: string
  */
 function namesForAssistants(): string {
   const [before = '', wrong = ''] = pages.find(({ path }) => path === 'llms.txt')!.prose.split('| wrong | right |');
-  const spans = [
-    ...(before + wrong.replace(/^\|[^|]*\|/gm, '')).matchAll(/`([^`\n]+)`/g),
-  ].map(([, span = '']) => span);
+  const spans = [...(before + wrong.replace(/^\|[^|]*\|/gm, '')).matchAll(/`([^`\n]+)`/g)].map(([, span = '']) => span);
   const found = (pattern: RegExp): string[] => [
     ...new Set(spans.flatMap((span) => [...span.matchAll(pattern)].map(([name]) => name))),
   ];
@@ -148,19 +153,15 @@ describe('the compiler', () => {
   test('JavaScript uses only exports, members and options that exist', () => {
     const code = "import { join } from 'hearsay';\ntrip.sent('hello');\ntrip.invite({ persons: 2 });\nnowhere();";
     const wrong = { path: 'wrong', line: 0, language: 'js', code };
-    // Without a schema, the data of a message have the type `unknown`, which JavaScript may read freely.
     const errors = errorsIn([...blocksIn('js', 'jsx', 'diff'), wrong], JAVASCRIPT_OPTIONS, CONTEXT).filter(
-      (error) => !error.includes("type 'unknown'"),
+      (error) => !NEEDS_A_CAST.test(error),
     );
     expect(errors).toEqual([1, 2, 3, 4].map((line) => expect.stringMatching(`^wrong:${line}: `)));
   });
 });
 
 describe('the programs', () => {
-  const programs = blocksIn('ts', 'js').filter(
-    // Some blocks of the README continue its first, so front-page.test.ts runs them.
-    ({ path, language, code }) => path !== 'README.md' && (language === 'ts' || code.includes('; // → ')),
-  );
+  const programs = blocksIn('ts', 'js').filter(({ language, code }) => language === 'ts' || code.includes('; // → '));
 
   test.each(programs)('the program at $path:$line prints what its comments say', async (block) => {
     const { language, code } = block;

@@ -28,7 +28,9 @@ describe('tables', () => {
         ...rows.flatMap(({ length }, at) =>
           length === headings.length ? [] : [`${path}:${line + at}: ${length} cells under ${headings.length} headings`],
         ),
-        ...((lines[line + rows.length - 1] ?? '').trim() === '' ? [] : [`${path}:${line + rows.length}: text in a table`]),
+        ...((lines[line + rows.length - 1] ?? '').trim() === ''
+          ? []
+          : [`${path}:${line + rows.length}: text in a table`]),
       ];
     });
   }

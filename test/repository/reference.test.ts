@@ -104,7 +104,9 @@ function inventions({ members, values }: PublicExport, { tables }: Section): str
           : []
         : undefined;
     const named = listed([table], [columnOf(table)]).map(nameIn);
-    return named.filter((value) => allowed?.includes(value) === false).map((value) => `lists the unknown value ${value}`);
+    return named
+      .filter((value) => allowed?.includes(value) === false)
+      .map((value) => `lists the unknown value ${value}`);
   });
   return [...ofMembers, ...ofValues];
 }
@@ -115,7 +117,10 @@ function wrongCases({ cases }: PublicExport, { tables }: Section): string[] {
   if (table === undefined) return [];
   const tag = nameIn(columnOf(table));
   const describe = (value: string, fields: Iterable<string>): string =>
-    `${value} with ${[...fields].filter((field) => field !== tag).sort().join(', ')}`;
+    `${value} with ${[...fields]
+      .filter((field) => field !== tag)
+      .sort()
+      .join(', ')}`;
   const real = cases.flatMap((one) => (one.get(tag) ?? []).map((value) => describe(value, one.keys())));
   const written = table.rows
     .slice(2)
@@ -172,11 +177,26 @@ describe('the exports', () => {
     ['Message', '| `isNew` |', '| `isFresh` |', ['has no row for isNew', 'lists the unknown member isFresh']],
     ['Message', '| `kept` |', '| `kept`, `at` |', ['lists at twice']],
     ['Message', 'and `me`,', 'and,', ['does not name me of from']],
-    ['Group', '`remove({ unfriend })`', '`remove({ block })`', ['does not name unfriend of remove', 'lists the unknown block in remove({ block })']],
+    [
+      'Group',
+      '`remove({ unfriend })`',
+      '`remove({ block })`',
+      ['does not name unfriend of remove', 'lists the unknown block in remove({ block })'],
+    ],
     ['GroupOptions', '| `files.load` |', '| `files.load`, `files.max` |', ['lists the unknown max in files.max']],
-    ['GroupEvent', '| `stopped` |', '| `halted` |', ['does not name stopped of name', 'lists the unknown value halted']],
+    [
+      'GroupEvent',
+      '| `stopped` |',
+      '| `halted` |',
+      ['does not name stopped of name', 'lists the unknown value halted'],
+    ],
     ['DownReason', '| `lost` |', '| `gone` |', ['does not name the value lost', 'lists the unknown value gone']],
-    ['TopicEvent', '| `Missed` | `count` |', '| `Missed` | |', ['has no row for Missed with count', 'lists the unknown case Missed with ']],
+    [
+      'TopicEvent',
+      '| `Missed` | `count` |',
+      '| `Missed` | |',
+      ['has no row for Missed with count', 'lists the unknown case Missed with '],
+    ],
   ])('in %s, a change of %s to %s is found', (name, from, to, faults) => {
     const text = `## \`${name}\`\n${sectionOf(name).text.replace(from, to)}`;
     expect(faultsOf(sectionsOf(parsePage('changed.md', text))[0]!)).toEqual(faults);

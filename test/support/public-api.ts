@@ -70,7 +70,8 @@ class TypeReader {
     const isType = (symbol.flags & ts.SymbolFlags.Type) !== 0;
     const types = isType
       ? casesOf(this.#checker.getDeclaredTypeOfSymbol(symbol))
-      : declarations.flatMap((one) => (ts.isFunctionDeclaration(one) && one.type ? [one.type] : []))
+      : declarations
+          .flatMap((one) => (ts.isFunctionDeclaration(one) && one.type ? [one.type] : []))
           .filter((type) => ts.isTypeLiteralNode(type))
           .map((type) => this.#checker.getTypeFromTypeNode(type));
     const isOwn = (member: ts.Symbol): boolean =>

@@ -1,16 +1,29 @@
 /** Compares the command lines in the documents with `--help`. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { readPages, spansIn } from '../../support/markdown.ts';
+import { ROOT } from '../../support/sources.ts';
 import { run } from './command.ts';
 
-const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-const documents = [
-  ...readdirSync(ROOT),
-  ...readdirSync(`${ROOT}docs`, { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
-].filter((path) => path.endsWith('.md'));
-const textIn = (path: string): string => readFileSync(ROOT + path, 'utf8');
-const spansOf = (text: string): string[] => [...text.matchAll(/`([^`\n]+)`/g)].map(([, span = '']) => span);
+// llms.txt shows wrong commands on purpose.
+const pages = readPages().filter(({ path }) => path.endsWith('.md'));
+const documents = pages.map(({ path }) => path);
+const textIn = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+
+/** The text between a heading and the next one. */
+function sectionIn(path: string, title: string): string {
+  const { prose } = pages.find((page) => page.path === path)!;
+  return prose.split(`# ${title}\n`)[1]?.split(/^#/m)[0] ?? '';
+}
+
+/** The options in code spans that begin with one. */
+function optionsIn(text: string): string[] {
+  return spansIn(text)
+    .filter((span) => span.startsWith('-'))
+    .flatMap((span) => span.split(/[ ,]+/))
+    .filter((word) => word.startsWith('-'));
+}
 
 /** Options of p2pgossip, which the help does not show. */
 const HIDDEN = ['--connect-to', '--make-connection', '--message-interval', '--message-period'];
@@ -74,25 +87,35 @@ describe('the documents', () => {
     const text = textIn(path);
     const typed = [...text.matchAll(/^```sh\n(.*?)^```$/gms)].flatMap(([, block = '']) => block.split('\n'));
     const scenarios =
-      path === 'docs/internals/simulator.md' ? spansOf(text).filter((span) => /^[a-z-]+ --/.test(span)) : [];
-    const lines = [...typed, ...spansOf(text)].filter((line) => /^(npx --offline )?hearsay [a-z-]/.test(line));
+      path === 'docs/internals/simulator.md' ? spansIn(text).filter((span) => /^[a-z-]+ --/.test(span)) : [];
+    const lines = [...typed, ...spansIn(text)].filter((line) => /^(npx --offline )?hearsay [a-z-]/.test(line));
     expect([...lines, ...scenarios.map((scenario) => `hearsay sim ${scenario}`)].flatMap(faultsOf)).toEqual([]);
   });
 
-  test.each([
-    ['docs/reference/cli.md', '## Options'],
-    ['docs/guides/migrating.md', '## The p2pgossip command'],
-  ])('every option that %s names under %j exists', (path, heading) => {
-    const section = `\n${textIn(path)}`.split(`\n${heading}\n`)[1]?.split(/\n##? /)[0] ?? '';
-    // There, the first column names the options of p2pgossip.
-    const here = path.includes('elsewhere') ? section.replace(/^\|[^|]*\|/gm, '') : section;
-    const named = spansOf(here)
-      .filter((span) => span.startsWith('-'))
-      .flatMap((span) => span.split(/[ ,]+/))
-      .filter((word) => word.startsWith('-'));
+  test('every option that docs/guides/migrating.md offers in place of those of p2pgossip exists', () => {
+    // The first column names the options of p2pgossip.
+    const named = optionsIn(sectionIn('docs/guides/migrating.md', 'The p2pgossip command').replace(/^\|[^|]*\|/gm, ''));
     const known = new Set([...options.values()].flatMap((each) => [...each]));
     expect(named.length).toBeGreaterThan(3);
     expect(named.filter((option) => !known.has(option))).toEqual([]);
+  });
+
+  test('docs/reference/cli.md has a section for each command, with exactly its subcommands and options', () => {
+    const commands = [...options.keys()].filter((path) => /^\w+$/.test(path) && path !== 'help');
+    const long = (names: readonly string[]): string[] =>
+      [...new Set(names)].filter((name) => name.startsWith('--') && name !== '--help').sort();
+    expect(commands.length).toBeGreaterThan(10);
+    for (const command of commands) {
+      const section = sectionIn('docs/reference/cli.md', `\`hearsay ${command}\``);
+      const below = [...options.keys()].filter((path) => path.startsWith(`${command} `) && !path.endsWith(' help'));
+      const real = [command, ...below].flatMap((path) => [...options.get(path)!]);
+      const missing = below.filter((path) => !section.includes(`\`hearsay ${path}`));
+      expect({ command, missing, options: long(optionsIn(section)) }).toEqual({
+        command,
+        missing: [],
+        options: long(real),
+      });
+    }
   });
 });
 
@@ -109,7 +132,7 @@ test.each([...HIDDEN, ...HIDDEN.map((name) => name.replaceAll('-', '_').replace(
 );
 
 test('docs/guides/migrating.md lists every option of p2pgossip', () => {
-  const section = textIn('docs/guides/migrating.md').split('## The p2pgossip command')[1]?.split('\n## ')[0] ?? '';
+  const section = sectionIn('docs/guides/migrating.md', 'The p2pgossip command');
   const old = [
     '--port',
     '-p',
@@ -129,7 +152,7 @@ test('docs/guides/migrating.md lists every option of p2pgossip', () => {
     '--version',
   ];
   const there = [...section.matchAll(/^\|([^|]*)\|/gm)].flatMap(([, cell = '']) =>
-    spansOf(cell).flatMap((span) => span.split(' ')),
+    spansIn(cell).flatMap((span) => span.split(' ')),
   );
   expect(there).toEqual(expect.arrayContaining(old));
 });
