@@ -2,7 +2,7 @@
  * Checks every code block of every Markdown file, by its language:
  *
  * - `ts` compiles as strictly as the project, and runs.
- * - `js`, `jsx` and the new side of a `diff` compile against the package's types, without `strict`. A `js` block runs if
+ * - `js`, `jsx` and the new side of a `diff` compile against the API's types, without `strict`. A `js` block runs if
  *   comments say what it prints. guides.test.ts and front-page.test.ts run the programs that need several terminals.
  * - `sh` parses, and names only existing scripts. test/tools/cli/documents.test.ts checks its `hearsay` commands.
  * - `json` parses.

@@ -231,7 +231,7 @@ describe('values that the types do not have', () => {
     const reported = [...stringsAssigned(code, 'name'), ...stringsPassed(code, ['#report'])].filter((name) =>
       /^[a-z-]+$/.test(name),
     );
-    const strings = new Set([...code, ...sources('src/groups/devices')].flatMap(stringsIn));
+    const strings = new Set(stringsIn(...code, ...sources('src/groups/devices')));
     const written = listed(sectionOf('AgentEvent').tables, ['`name`']);
     expect(new Set(reported).size).toBeGreaterThan(10);
     expect(reported.filter((name) => !written.includes(name))).toEqual([]);

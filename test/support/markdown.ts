@@ -1,4 +1,4 @@
-/** Reads the repository's Markdown files, and parses as much of GitHub's Markdown as the tests of the documents need. */
+/** Reads the repository's Markdown files, and parses their code blocks, tables and headings. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './sources.ts';

@@ -6,8 +6,7 @@ import { readPages, spansIn } from '../../support/markdown.ts';
 import { ROOT } from '../../support/sources.ts';
 import { run } from './command.ts';
 
-// llms.txt shows wrong commands on purpose.
-const pages = readPages().filter(({ path }) => path.endsWith('.md'));
+const pages = readPages();
 const documents = pages.map(({ path }) => path);
 const textIn = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
