@@ -257,7 +257,7 @@ describe('large documents', () => {
         );
         run(spy as GroupCore);
         const [name, kind] = calls[0] ?? [];
-        const isLost = name === 'pass' && kind === 'doc/doc' && (lost += 1) === 1;
+        const isLost = name === 'sendEphemeral' && kind === 'doc/doc' && (lost += 1) === 1;
         return isLost || name === 'tick' ? Promise.resolve() : command(run);
       };
     }

@@ -41,7 +41,7 @@ function isSound(run: typeof simulate, seed: string, diskMs?: number): boolean {
 test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   {
     without: 'that rumors on a broken link are sent again',
-    file: 'exchange/telling.ts',
+    file: 'exchange/rumor-sender.ts',
     code: 'if (slot >= 0) rumors.clearInFlight(slot, to.column);',
   },
   { without: 'that a pal which returns catches up', file: 'exchange/peer.ts', code: 'this.next = this.cursor + 1;' },
@@ -83,7 +83,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   },
   {
     without: 'that another peer is asked when one leaves',
-    file: 'exchange/wanted.ts',
+    file: 'exchange/wanted-rumors.ts',
     code: 'if (index < wanted.next) wanted.next -= 1;',
   },
 ])('the simulation notices an exchange without "$without"', async ({ diskMs, ...mutation }) => {
