@@ -1,4 +1,7 @@
-/** The part of `MembershipLog` that group protocol v2 and v3 share: a roster, seen from this device. */
+/**
+ * The base class that the membership logs of group protocol v2 and v3 share. It answers queries from this device's
+ * point of view, using a roster: the evaluated statements.
+ */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
@@ -7,10 +10,13 @@ import type { Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './base-roster.ts';
 import type { Statement } from './statements.ts';
 
-/** The most ids of dropped statements that a log remembers: as many as may count. */
+/**
+ * The most ids of received and dropped statements that a membership log remembers, so that anti-entropy does not
+ * request them again. The limit is as high as the number of statements that may count.
+ */
 const MAX_UNUSED = 4_096;
 
-/** A roster that also answers which statements a member may sign. */
+/** A roster (the evaluated statements of a membership log) that also answers which statements a member may sign. */
 interface RosterWithRights extends BaseRoster {
   removalsLeft(by: PeerId): number;
   mayAdd(by: PeerId, isOwn?: boolean): boolean;
@@ -21,7 +27,10 @@ interface RosterWithRights extends BaseRoster {
 export abstract class BaseMembershipLog<All extends RosterWithRights> {
   protected readonly our: PeerId;
   protected readonly roster: All;
-  /** Ids of received statements that were dropped. A change of the log clears the set, since they may count then. */
+  /**
+   * Ids of received statements that were dropped, which anti-entropy must not request again. A change of the membership
+   * log clears the set, since they may count then.
+   */
   protected readonly unused: Set<string> = new Set<string>();
 
   constructor(our: PeerId, all: All) {
@@ -138,7 +147,8 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
   /**
    * The statements by which this device agrees to belong to its person, and publishes the person's name and its own
    * sealed-box key.
-   * @param isOutdated whether its last profile is wrong in another field
+   * @param isOutdated forces a new profile, because this device's last one is outdated in a field other than name and
+   *   key
    */
   protected *ownStatements(
     profile: OwnProfile,

@@ -23,7 +23,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   protected state: State;
   /** Every device that is or was a member. */
   members: ReadonlyMap<PeerId, Member>;
-  /** Ids of grants that this object has seen ended. */
+  /**
+   * Ids of grants that were ended in this or an earlier evaluation of the membership log. `KeyAccess` uses them to
+   * notice a removal that has stopped counting.
+   */
   #witnessed: ReadonlySet<string> = new Set();
   /** The next three fields are derived from `state` on demand, and reset by {@link adopt}. */
   #access: KeyAccess | undefined;
@@ -37,7 +40,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * Replaces the evaluated state.
+   * Installs a new evaluation of the membership log, and clears the caches derived from the previous one.
    * @returns whether the set of stored statements has changed
    */
   protected adopt(state: State): boolean {
@@ -74,7 +77,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...this.state.stored.values()];
   }
 
-  /** Devices whose only grants do not count, since a removal of the signer does not keep them. */
+  /**
+   * Devices that an `add` names but that never became members, as when the signer was removed and that removal does not
+   * list the `add` in `keeps`.
+   */
   get uncounted(): readonly PeerId[] {
     const named = this.statements.flatMap(({ statement }) =>
       statement.type === 'add' && statement.isKey !== true ? statement.device : [],
@@ -90,10 +96,11 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return this.members.get(device)?.isIn === true;
   }
 
-  /** Whether the device is out, and did not leave by itself. */
+  /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A goodbye names all grants that its device knew, so a goodbye that names them all came after any removal.
+    // A goodbye accounts for all grants that its device knew. If those are all the device's grants, the goodbye came
+    // after any removal, so the device left by itself.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -135,9 +142,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The id of an open grant by which the device's user claims it, if the device has yet to sign an `agree`.
+   * The id of a grant, not ended, by which another device of the same user claims `device` as its own, if `device` has
+   * yet to confirm that claim with an `agree` statement.
    * @param person the user's first device in this group
-   * @param isOwn whether another device is linked to this one
+   * @param isOwn whether another device is linked to this one by `node.me`
    */
   toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
     return this.state.grants.find((grant) => {
@@ -157,7 +165,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(this.current.map(({ statement }) => statement.hash))].sort();
   }
 
-  /** The `secret` statements that count and that none replaces. They name the {@link secrets}. */
+  /** The `secret` statements that count and that no other `secret` replaces. They name the {@link secrets}. */
   get current(): readonly SignedStatement<NewSecret>[] {
     const all = this.counted<NewSecret>('secret');
     const replaced = new Set(all.flatMap(({ statement }) => statement.replaces));
@@ -187,7 +195,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The removals that prove that a device is out: its own, and those of inviters whose admission of it does not count.
+   * The removals that prove that a device is no member: those of the device itself, and those of inviters whose
+   * admission of the device does not count.
    */
   reasonsAgainst(device: PeerId): readonly SignedStatement[] {
     const asked = new Set([device]);
@@ -216,13 +225,16 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       if (one === undefined || found.has(one)) return;
       take(counted.get(one.statement.place));
       found.add(one);
-      // A claimed device acts for its person only together with its `agree`.
+      // A device that a person claims as their own acts for that person only with its `agree` statement, so include
+      // that.
       take(agreements.get(one.id));
-      // The receiver may know a removal of the statement's author, and not the removal that overrules that one.
+      // The receiver may have an overruled removal of this statement's author, so include the removal that overrules
+      // it.
       for (const { statement } of overruled as readonly SignedStatement<Removal>[])
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
-          // Where devices remove each other, the oldest one's statement that the removal does not keep decides.
+          // If devices of one person remove each other, the senior device wins through a statement of its own that the
+          // overruled removal does not keep. Include such a statement.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }
@@ -232,14 +244,17 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * Drafts an `agree` statement.
+   * Drafts an `agree` statement, by which a device confirms that it belongs to the person who claimed it.
    * @param grant see {@link toAgree}
    */
   agreement(by: PeerId, grant?: string): Agreement {
     return { type: 'agree', ...this.origin(by, grant) };
   }
 
-  /** The spare keys of people whose devices are all out, and whom the person of `by` admitted, directly or not. */
+  /**
+   * The spare keys (of backups) that `by` should remove: those of people who have no device left in the group, and whom
+   * the person of `by` admitted, directly or through others.
+   */
   orphans(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);
     const open = this.state.grants.filter(({ ends }) => ends.length === 0);
@@ -253,7 +268,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 
   protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
     const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
-    // Anybody can claim a device, so it signs under an unanswered claim only if it has no other grant.
+    // Any member can claim a device as its own. So a device signs under a claim that it has not confirmed with `agree`
+    // only if it has no other grant.
     return open.find((grant) => grant.home !== undefined || !this.#isClaimed(grant)) ?? open[0];
   }
 
@@ -274,7 +290,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 }
 
 /**
- * Merges the grants of each device: an open one wins, or else the one that keeps most messages. Link keys are left out.
+ * Derives one `Member` for each device from its grants: a grant that has not ended wins, or else the one under which
+ * most messages count. Link keys are left out.
  */
 function membersIn(grants: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
   const members = new Map<PeerId, Member>();

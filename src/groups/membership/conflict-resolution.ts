@@ -1,7 +1,7 @@
 /**
  * Resolves conflicts between claims that exclude each other, such as mutual removals (docs/protocol/membership.md, "A
- * turn", step 2). A claim counts if no counting claim excludes it. Where that leaves a cycle, the first claim of the
- * cycle counts. Sans-I/O.
+ * turn", step 2). A claim here is a statement, reduced to what it needs and what it excludes. A claim counts if no
+ * counting claim excludes it. Where that leaves a cycle, the first claim of the cycle counts. Sans-I/O.
  */
 
 export interface Claim {
@@ -22,7 +22,7 @@ interface Case extends Claim {
 /**
  * Decides which claims count.
  * @param claims in order of priority, which breaks cycles
- * @param pick finds the next winner among the undecided claims, in place of the first
+ * @param pick breaks a cycle by choosing the next winner among the undecided claims. By default the first one wins
  * @returns the ids of the claims that count
  */
 export function resolveConflicts(

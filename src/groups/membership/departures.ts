@@ -17,7 +17,7 @@ import type { PastMembership } from './membership-log.ts';
 import { refusalOf } from '../api/refusal-errors.ts';
 import { RoleChanges } from '../roles/role-changes.ts';
 
-/** The part of a group's handle that departures need. */
+/** The methods and fields of a group's handle that removing people and leaving need. */
 export interface DeparturesHost {
   readonly name: string;
   readonly shell: GroupShell | undefined;
@@ -29,7 +29,7 @@ export interface DeparturesHost {
   command(run: (core: GroupCore) => void): Promise<void>;
   caughtUp(withinMs: number): Promise<void>;
   warn(event: GroupEvent): void;
-  /** Emits after this time, or when the group closes. */
+  /** Emits after `delayMs`, or when the group closes. */
   after(delayMs: number): Observable<void>;
 }
 
@@ -50,7 +50,7 @@ export class Departures {
     group.online$.subscribe((online) => (this.#online = online));
   }
 
-  /** All devices and backup keys of the person who has these devices. */
+  /** All devices and spare keys (of backups) of the person who has these devices. */
   devicesWith(devices: readonly PeerId[]): readonly PeerId[] {
     const { grants } = this.#group.shell!.members;
     return [...new Set(devices.flatMap((device) => devicesWith(device, grants)))];
@@ -84,7 +84,8 @@ export class Departures {
       group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
     const absent = (): readonly string[] =>
       devices.every((one) => this.#online.has(one)) ? [] : others().flatMap(({ online, name }) => (online ? [] : name));
-    // A keeper may have more than this device, but it need not have all that an absent member has.
+    // Also wait to be in sync with a keeper, which may have messages that this device lacks. That does not replace
+    // waiting for absent members, who may have more than the keeper.
     const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
     const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0 && !isReading()));
     if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
@@ -96,7 +97,8 @@ export class Departures {
   }
 
   /**
-   * A round trip to these devices, since no summary announces a broadcast that is still on its way. Their latest
+   * Makes a round trip to the devices that are about to be removed or to get another role, to fetch their latest
+   * messages and statements: no anti-entropy summary announces a broadcast that is still in flight. Their latest
    * statements are announced ahead of the answer. A device that does not answer only delays the caller.
    */
   async #poll(devices: readonly PeerId[]): Promise<void> {
@@ -111,8 +113,8 @@ export class Departures {
   }
 
   /**
-   * Waits until this device is caught up. Members offer a restored device their messages only once they have its grant,
-   * which takes a few round trips.
+   * Waits up to {@link CATCH_UP_MS} until this device has caught up with a member, and returns whether it has. Members
+   * offer a restored device their messages only once they have its grant, which takes a few round trips.
    */
   async #isInStep(): Promise<boolean> {
     for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
@@ -132,7 +134,7 @@ export class Departures {
 
   /**
    * Signs this device's goodbye.
-   * @param successor becomes the owner in the same event, so that members get both together
+   * @param successor becomes the owner in the same event, so that members get the handover and the goodbye together
    * @returns whether a member has received the goodbye, or none needs it
    */
   async signGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
@@ -149,7 +151,8 @@ export class Departures {
       if (successor) new RoleChanges(roles!).expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
-    // Check first: a refused call must not hide the group on the user's other devices.
+    // Check the rights before `port.leaves` records the leave, or a refused call would hide the group on the user's
+    // other devices.
     if (isIn() || successor) await group.command(expectAllowed);
     const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
     const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
@@ -167,8 +170,9 @@ export class Departures {
     if (group.people.length === 0 && members.members.size === 1) return true;
     // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
-      // Members may have seen message numbers that the removal deleted, so this device must not reuse them if it
-      // returns. The creator is a member of an empty log, so it may write before members have told it any number.
+      // Members may have seen sequence numbers of messages that the removal deleted, so this device must not reuse them
+      // if it returns. The creator is a member even with an empty membership log, so it may write before members have
+      // told it its last number. So the creator saves that number whenever it has written anything.
       await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
       return true;
     }
@@ -181,7 +185,8 @@ export class Departures {
 
   /**
    * Saves this device's goodbyes and last message number, in case it returns.
-   * @param known the last message number that members can tell it. Nothing is saved unless its own is higher
+   * @param known the last sequence number that members can report to a returning device. Nothing is saved unless this
+   *   device's own is higher
    */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;
@@ -189,7 +194,7 @@ export class Departures {
     if (past.number > known) await this.#port.remembers(this.#group.name, past);
   }
 
-  /** Waits until a member has this device's goodbye. @returns `false` if none has by then */
+  /** Waits until a member has this device's goodbye. @returns `false` if none has it within `withinMs` */
   async isGoodbyeDelivered(withinMs: number): Promise<boolean> {
     const shell = this.#group.shell!;
     const taken$ = goodbyeDelivered$(shell, this.#port.clock).pipe(
@@ -214,8 +219,9 @@ function unheardError(name: string, people: readonly string[]): HearsayError {
 
 /**
  * All devices and backup keys that have to go so that the person who has this device has no access: those with a grant
- * of the same person, under any of that person's admissions. An unanswered claim counts only for a device without
- * another grant, or a member could have others removed along with it.
+ * of the same person, under any of that person's admissions. A claim that the device has not confirmed with `agree`
+ * counts only if the device has no other grant. Otherwise a member could claim the devices of others, and have them
+ * removed along with its own.
  */
 function devicesWith(device: PeerId, grants: readonly Grant[]): readonly PeerId[] {
   const open = grants.filter(({ isOpen }) => isOpen);

@@ -35,22 +35,30 @@ export class GoodbyeTracker {
     return this.keepers.some(({ id, hasAll }) => hasAll && !this.#members.members.has(id));
   }
 
-  /** Call it when a neighbour is being sent the membership statements that it lacks. */
+  /**
+   * Records that the goodbye is in flight to a neighbour. Call it when that neighbour is being sent the membership
+   * statements that it lacks.
+   */
   sending(peer: PeerId): void {
     if (this.isPending && this.#members.isIn(peer)) this.#sentTo.add(peer);
   }
 
-  /** Call it when neighbours have acknowledged all that was sent to them. */
+  /**
+   * Marks the goodbye as received by all members to whom it was in flight. Call it when neighbours have acknowledged
+   * all that was sent to them.
+   */
   delivered(): void {
     for (const peer of this.#sentTo) this.#receivers.add(peer);
   }
 
-  /** Call it when the link to a neighbour ends, which may be before the goodbye got there. */
+  /**
+   * Forgets that the goodbye is in flight to a neighbour. Call it when the link ends, since the goodbye may be lost.
+   */
   lost(peer: PeerId): void {
     this.#sentTo.delete(peer);
   }
 
-  /** Call it with a neighbour's summary of its membership statements. */
+  /** Marks the goodbye as received by a neighbour whose anti-entropy summary of the membership log lists it. */
   onSummary(peer: PeerId, summary: unknown): void {
     if (summary === undefined || !this.isPending || !this.#members.isIn(peer)) return;
     const ids = asRecord(summary);

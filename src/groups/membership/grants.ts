@@ -3,20 +3,26 @@ import type { PeerId } from '../../base/ids.ts';
 
 /** One admission of a device to a group. A device that was admitted twice has two grants. */
 export interface Grant {
-  /** The id of the `add` statement. */
+  /** The id of the `add` statement that made this grant. */
   readonly id: string;
   readonly device: PeerId;
   /** The id of the first grant of the same person. */
   readonly person: string;
   /** The parent: the grant under which this one was signed. `undefined` for the creator. */
   readonly under: Grant | undefined;
-  /** True if the signer claims the device as its own. The device joins the signer's person once it has agreed. */
+  /**
+   * True if the grant's signer claims the device as another device of the same person. The device joins that person
+   * once it has signed an `agree` statement.
+   */
   readonly isOwn: boolean;
   /** True if no removal has ended the grant. */
   readonly isOpen: boolean;
 }
 
-/** Whether the signer claims the device as its own, and the device has signed no `agree`. */
+/**
+ * Whether the grant's signer claims the device as another one of the same person, and the device has not confirmed that
+ * with an `agree` statement.
+ */
 export function isUnanswered({ id, person, isOwn }: Grant): boolean {
   return isOwn && id === person;
 }

@@ -32,7 +32,7 @@ export interface GroupMembersPort {
   sign(body: unknown): Uint8Array;
   isGenuine(signed: Uint8Array): boolean;
   newSecret(): Uint8Array;
-  /** The number of the last message that this device has of an author. */
+  /** The sequence number of the last message by `device` that this node has. */
   lastMessageOf(device: PeerId): number;
   /**
    * Called after the members have changed.
@@ -51,10 +51,14 @@ export class GroupMembers {
   /** This device's X25519 key for sealed boxes. The next field caches its public half. */
   #boxSecretKey: Uint8Array | undefined;
   #boxPublicKey: Uint8Array | undefined;
-  /** Whether this device was a member, and not suspended, after the last merge. */
+  /**
+   * Whether this device was a member after the last merge of statements, with no removal of it waiting to be repeated
+   * (see `MembershipLog.suspended`).
+   */
   isIn: boolean;
   /**
-   * Counts the changes of members and secrets. After each, broadcasts that were unreadable may have become readable.
+   * Counts the changes of the members and of the epoch secrets. After each change, broadcasts that were unreadable may
+   * have become readable.
    */
   keyChanges = 0;
 
@@ -80,7 +84,8 @@ export class GroupMembers {
 
   /**
    * Signs a grant for a device, unless it is a member.
-   * @param before devices that came by the same link. If one of them was removed, the link admits nobody else
+   * @param before the devices that used the same invite link earlier. If one of them was removed, the link admits
+   *   nobody else
    */
   admit(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
     if (this.#isActive(device)) return;
@@ -102,7 +107,8 @@ export class GroupMembers {
   }
 
   /**
-   * The reason why this device cannot remove these devices, if there is one. Its last removal is reserved for leaving.
+   * The reason why this device cannot remove these devices, if there is one. The last removal of its quota is reserved
+   * for leaving.
    */
   refusalToRemove(devices: readonly PeerId[]): string | undefined {
     if (!this.isIn) return 'not-a-member';
@@ -110,21 +116,21 @@ export class GroupMembers {
     return devices.every((one) => this.#members.mayRemove(one)) ? undefined : 'not-yours';
   }
 
-  /** Refuses the current event unless this device can remove these devices. */
+  /** Makes the core's current event fail with a refusal, unless this device can remove these devices. */
   expectRemovable(devices: readonly PeerId[]): void {
     const refusal = this.refusalToRemove(devices);
     if (refusal !== undefined) this.#refuse(refusal);
   }
 
   /**
-   * Removes devices, perhaps this one. If this device stays, the key rotates.
-   * @param unseen ids of statements that the devices signed for backups, which go on working
+   * Removes devices, perhaps this one. If this device stays, the group key rotates.
+   * @param unseen ids of grants that the devices signed for backups. No member has seen them, and they stay valid
    */
   remove(devices: readonly PeerId[], unseen: readonly string[]): void {
     const { our, keepers, now, lastMessageOf } = this.#port;
     const refusal = this.refusalToRemove(devices);
     if (refusal !== undefined) return this.#refuse(refusal);
-    // After its own removal, a device can sign nothing.
+    // Remove this device last, since it can sign nothing after its own removal.
     const inOrder = [...devices].sort((a, b) => Number(a === our) - Number(b === our));
     const last = new Map(inOrder.map((device) => [device, lastMessageOf(device)] as const));
     this.#publishWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
@@ -134,7 +140,7 @@ export class GroupMembers {
     keepers.run((keeping) => keeping.hurry(now(), 'roll'));
   }
 
-  /** Ends the grant of a backup that nobody has used. The backup holds the key, so the key rotates. */
+  /** Ends the grant of a backup that nobody has used. The backup file holds the group key, so the group key rotates. */
   revoke(grant: string): void {
     if (!this.isIn) return this.#refuse('not-a-member');
     if (this.#members.removalsLeft <= 1) return this.#refuse('no-removals-left');
@@ -142,9 +148,9 @@ export class GroupMembers {
   }
 
   /**
-   * Rotates the key if a former member may have it. Call it before this device encrypts anything new. A device that
-   * leaves cannot make the next key, so the first member to write or to tick does. If all rotated at once, a large
-   * group would get hundreds of secrets.
+   * Rotates the group key if a former member may have it. Call it before this device encrypts anything new. A device
+   * that leaves cannot make the next key, so the first member that writes or runs {@link tick} does. If all members
+   * rotated at once, a large group would get hundreds of secrets.
    */
   rotateIfStale(): void {
     const { our, ring } = this.#port;
@@ -170,7 +176,8 @@ export class GroupMembers {
   }
 
   /**
-   * Merges statements into the log, saves it, and reports the consequences.
+   * Merges statements into the membership log, saves that log, derives the group key anew, and reports changes of the
+   * members to the app.
    * @param statements with verified signatures
    * @returns whether any was new
    */
@@ -225,7 +232,9 @@ export class GroupMembers {
     return this.#members.isIn(device) && !this.#members.suspended.includes(device);
   }
 
-  /** Warns of lost messages and grants: a removal keeps only those that its author had seen. */
+  /**
+   * Warns the app of messages and grants that stopped counting: a removal keeps only those that its author had seen.
+   */
   #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[]): void {
     const counts = new Map<PeerId, number>();
     for (const { author } of dropped) {
@@ -256,13 +265,17 @@ export class GroupMembers {
         reason:
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
-    // Signs the removal again, if this device has the authority.
+    // `introduce` signs the undone removal again, if this device has the authority.
     this.introduce();
-    // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
+    // This device may be the only one that saw the undone removal count. Rotating records that fact in the new `secret`
+    // statement, on disk and for the other members.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 
-  /** Signs statements, and merges each before it takes the next. @returns whether any was new */
+  /**
+   * Signs statements, merges each before it takes the next, and announces them to neighbours.
+   * @returns whether any was new
+   */
   publish(statements: Iterable<object>): boolean {
     let isNews = false;
     for (const statement of statements) isNews = this.merge([this.#port.sign(statement)]) || isNews;
@@ -292,7 +305,7 @@ export class GroupMembers {
     );
   }
 
-  /** Rotates the key monthly, and when no member who is online has it. */
+  /** Rotates the group key monthly, and sooner if this device has lacked a current epoch secret for some minutes. */
   #rotateIfDue(): void {
     const { ring, sync, keepers, now } = this.#port;
     const { secrets, members } = this.#members;
@@ -304,11 +317,13 @@ export class GroupMembers {
   }
 
   /**
-   * Signs the statements that are due from this device: its `agree` and profile, confirmations, and repeated removals.
+   * Signs the statements that are due from this device: its `agree` and its profile, removals that confirm the goodbyes
+   * of others, and removals that replace undone ones.
    */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;
-    // A device makes its sealed-box key with its first statement. So a saved log without that key came from a backup.
+    // A device makes its sealed-box key with its first statement. So a saved membership log without that key came from
+    // a backup.
     const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
     const key = (): Uint8Array => {
       if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));

@@ -19,8 +19,8 @@ export interface OwnProfile {
 }
 
 /**
- * The record that a device retains of a group that it left. It needs this if a member who has not received its goodbye
- * readmits it.
+ * The record that a device retains of a group that it left. The device needs the record if a member who has not
+ * received its goodbye readmits it.
  */
 export interface PastMembership {
   /** The signed removals by which the device left. */
@@ -36,10 +36,11 @@ export interface Member {
   /** The id of the device's person, which is the id of that person's first device. */
   readonly person: PeerId;
   readonly isIn: boolean;
-  /** The number of the device's last message that counts. `Infinity` while it is a member. */
+  /** The sequence number of the device's last message that counts. `Infinity` while the device is a member. */
   readonly upTo: number;
   /**
-   * Set if the device was removed and readmitted as another person: its former person, and its last message as theirs.
+   * Set if the device was removed and readmitted as another person: its former person, and the sequence number of the
+   * last message that it wrote as that person.
    */
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
@@ -54,7 +55,10 @@ export interface SuccessionProposal {
   readonly owner: PeerId;
   /** The device that signed the succession. */
   readonly by: PeerId;
-  /** True if a former owner has signed this succession beside the handover that this device follows. */
+  /**
+   * True if a former owner has signed two conflicting handovers: this succession, and the one that this device has
+   * accepted.
+   */
   readonly isRival: boolean;
 }
 
@@ -67,11 +71,13 @@ export interface Roles {
   readonly mayInvite: boolean;
   readonly proposals: readonly SuccessionProposal[];
   /**
-   * Whether the device wrote this message as a reader. A void message is still stored, since the next names its hash.
+   * Whether the device wrote the message with this sequence number as a reader. A void message is still stored, since
+   * the next message in the hash chain names its hash.
    */
   isVoid(device: PeerId, number: number): boolean;
   /**
-   * The numbers of void messages as ascending ranges, for each device that a restriction covers. Computed at each call.
+   * The sequence numbers of void messages as ascending ranges, for each device that a restriction covers. Computed at
+   * each call.
    */
   voidRanges(): ReadonlyMap<PeerId, readonly (readonly [after: number, upTo: number])[]>;
   /**
@@ -79,7 +85,10 @@ export interface Roles {
    * @param lastOf the number of the last message that this node has of a device
    */
   release(devices: readonly PeerId[], lastOf: (device: PeerId) => number): Iterable<object>;
-  /** Accepts a proposal. It applies once {@link MembershipLog.introduce} has recorded it. */
+  /**
+   * Accepts the proposal of a new owner with this statement id. The choice applies once {@link MembershipLog.introduce}
+   * has recorded it in this device's profile.
+   */
   follow(id: string): void;
 }
 
@@ -88,29 +97,38 @@ export interface MembershipLog {
   readonly roles?: Roles;
   /** Whether a member has announced the upgrade to v3. `undefined` except in group protocol v2. */
   readonly isUpgraded?: boolean;
-  /** Whether a member has signed no profile under this version, so that it may still be in an earlier topic. */
+  /**
+   * Whether a member has signed no profile under the group's current protocol version, so that it may still be in the
+   * topic that the group had before its upgrade.
+   */
   isBehind?(device: PeerId): boolean;
   readonly members: ReadonlyMap<PeerId, Member>;
   /** The hashes of the current epoch secrets, sorted so that all members derive the same key. */
   readonly secrets: readonly string[];
-  /** All grants that count, open or ended, from the creator downwards. */
+  /** All grants that count, ended or not. Each comes after the grant of its signer, so the creator's is first. */
   readonly grants: readonly Grant[];
   isIn(device: PeerId): boolean;
-  /** Whether a device may get keys, messages and shared data: it is in, and no removal of it is pending. */
+  /**
+   * Whether a device may get epoch secrets, messages and shared data: it is a member, and no removal of it is pending.
+   */
   mayRead(device: PeerId): boolean;
-  /** True if a device that is out may have the current key, so that nothing new may be encrypted with it. */
+  /** True if a former member may have the current group key, so that nothing new may be encrypted with it. */
   readonly isKeyStale: boolean;
   /**
-   * Devices whose removal was undone by a concurrent change (`key-access.ts`). They count as members, and get no data.
+   * Devices whose removal was undone by a concurrent change (`key-access.ts`). They count as members, but get no keys
+   * or messages until the removal is repeated.
    */
   readonly suspended: readonly PeerId[];
-  /** Devices that are no members, since a removal of their grant's signer does not keep that grant. */
+  /**
+   * Devices that an `add` names but that are no members, as when the signer was removed and that removal does not list
+   * the `add` in `keeps`.
+   */
   readonly uncounted: readonly PeerId[];
   /** Whether a removal names that grant. The grant itself need not have arrived. */
   isRevoked(grant: string): boolean;
   /** Whether the device has ever signed its profile. */
   hasProfile(device: PeerId): boolean;
-  /** Whether the device is out, and did not leave by itself. */
+  /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean;
   /** Whether the device is only the spare key of a backup. */
   isSpare(device: PeerId): boolean;
@@ -118,7 +136,7 @@ export interface MembershipLog {
   /** The device's public key for sealed boxes, if its profile has arrived. */
   sealedBoxKey(device: PeerId): Uint8Array | undefined;
   /**
-   * Whether there is room for one more grant by this device.
+   * Whether the group's size limits and this device's quota allow this device to sign one more grant.
    * @param isOwn for another device of the local user
    */
   mayAdd(isOwn?: boolean): boolean;
@@ -127,7 +145,10 @@ export interface MembershipLog {
   readonly removalsLeft: number;
   /** Whether a neighbour is no member as far as this device knows, and so gets nothing but {@link proofFor}. */
   isOutside(peer: PeerId): boolean;
-  /** The signed statements that prove that the peer is out, or else that this device is in, by id. */
+  /**
+   * The signed statements that a non-member may get, by id: those that prove that the peer is no member, or else that
+   * this device is one.
+   */
   proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array>;
   /** The signed statements that name the {@link secrets}, preceded by those that admitted their authors. */
   readonly keyProof: readonly Uint8Array[];
@@ -135,7 +156,7 @@ export interface MembershipLog {
    * For each removal that counts, newest first: the signed statements that admitted its author, and then the removal.
    */
   readonly removalProofs: readonly (readonly Uint8Array[])[];
-  /** Whether this device is out because it left, and was not removed. */
+  /** Whether this device is no longer a member because it left, and was not removed. */
   readonly hasLeft: boolean;
   /** The signed removals by which this device left. */
   readonly goodbyes: readonly Uint8Array[];
@@ -146,8 +167,8 @@ export interface MembershipLog {
 
   /**
    * The stored statements, by id.
-   * @param isExtended selects the replica `more` in place of `roll`. In v1 it has the statements that release 8aa7245
-   *   cannot read, and in an upgraded group all statements of v1
+   * @param isExtended selects the replica `more` in place of `roll`. In group protocol v1, `more` has the statements
+   *   that release 8aa7245 cannot read, and in an upgraded group all statements of v1
    */
   signed(isExtended: boolean): ReadonlyMap<string, Uint8Array>;
   /** The id of a signed statement. */
@@ -155,9 +176,15 @@ export interface MembershipLog {
   has(id: string): boolean;
   /** Whether the statement is stored, or was received and dropped. Anti-entropy does not request it then. */
   knows(id: string): boolean;
-  /** Records that a peer sent these statements, for {@link knows}. Call it after {@link merge}. */
+  /**
+   * Records that a peer sent the statements with these ids, so that {@link knows} covers the dropped ones. Call it
+   * after {@link merge}.
+   */
   noteReceived(ids: readonly string[]): void;
-  /** This device's newest statements that release 8aa7245 does not forward. Empty except in group protocol v1. */
+  /**
+   * This device's newest statements that nodes of release 8aa7245 cannot read, and so do not forward. Empty except in
+   * group protocol v1.
+   */
   newest(max: number): readonly Uint8Array[];
   /**
    * Adds statements whose signatures the caller has verified.
@@ -173,7 +200,7 @@ export interface MembershipLog {
    */
   admit(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean): Iterable<object>;
   /**
-   * Removes devices, and rotates the key if this device stays.
+   * Removes devices, and rotates the group key if this device stays.
    * @param devices each with the number of its last message that counts
    * @param newSecret makes an epoch secret, and returns its hash
    * @param unseen ids of statements that the devices signed and nobody has seen yet, and that are to count all the same
@@ -181,13 +208,13 @@ export interface MembershipLog {
   remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object>;
   /** Ends a grant that nobody has seen yet: that of an unused backup. Yields nothing if it has ended already. */
   revoke(grant: string): Iterable<object>;
-  /** Replaces all epoch secrets by a new one. */
+  /** Rotates the group key: replaces all epoch secrets by a new one. */
   rotateKey(newSecret: () => string): Iterable<object>;
   /** Announces the upgrade to v3. Only group protocol v2 has it. */
   upgrade?(): Iterable<object>;
   /**
    * The statements that are due from this device, such as its profile.
-   * @param key returns its public key for sealed boxes
+   * @param key returns this device's public key for sealed boxes
    */
   introduce(profile: OwnProfile, nowMs: number, key: () => Uint8Array): Iterable<object>;
 }

@@ -7,13 +7,16 @@ export interface EvaluatedGrant {
   readonly add: string;
   readonly device: PeerId;
   readonly isKey: boolean;
-  /** The `count` of the `add`, or 0 for a person's first grant. The lowest marks the person's most senior device. */
+  /**
+   * The seniority within a person: the Lamport timestamp (`count`) of the `add`, or 0 for a person's first grant. The
+   * lowest marks the person's most senior device.
+   */
   readonly since: number;
   /** The parent: the grant under which this one was signed. */
   readonly under: EvaluatedGrant | undefined;
   /** The first grant of the same person. `undefined` if this is the first. */
   readonly home: EvaluatedGrant | undefined;
-  /** The counting removals that end this grant. Empty while it is open. */
+  /** The counting removals that end this grant. Empty while the grant is in force ("open"). */
   readonly ends: SignedStatement<Removal>[];
 }
 
@@ -22,7 +25,10 @@ export interface MembershipState {
   readonly grants: readonly EvaluatedGrant[];
   /** The statements that count. */
   readonly counted: ReadonlyMap<string, SignedStatement>;
-  /** The statements that members store and forward. They include some that would count if a removal were corrected. */
+  /**
+   * The statements that members store and forward. They include some that do not count now, but would if a removal were
+   * replaced or stopped counting.
+   */
   readonly stored: ReadonlyMap<string, SignedStatement>;
 }
 
@@ -31,7 +37,7 @@ export function personAt(grant: EvaluatedGrant): EvaluatedGrant {
   return grant.home ?? grant;
 }
 
-/** The number of the device's last message that a removal keeps. */
+/** The sequence number of the device's last message that still counts after this removal. */
 export function lastOf({ upTo, last }: Removal, device: PeerId): number {
   return last === undefined ? upTo : (last.get(device) ?? 0);
 }

@@ -14,13 +14,22 @@ import type { SyncMessage } from '../sync/anti-entropy.ts';
 
 /** The replica that holds the membership log. It is the only one that non-members can exchange. */
 export const MEMBERSHIP_REPLICA = 'roll';
-/** Ticks for which a device that has left may still deliver its last messages (our choice: 5 to 10 s). */
+/**
+ * The grace period in which a device that has left may still deliver its last messages, in calls of `NonMembers.tick`
+ * (our choice: 5 to 10 s).
+ */
 const LEAVE_GRACE_TICKS = 2;
-/** The most neighbours with a queue, and the most messages in each (our choice: more than come at one moment). */
+/**
+ * The most non-members whose anti-entropy messages are queued, and the most messages in each queue (our choice: more
+ * than arrive at once).
+ */
 const MAX_WAITING = 16;
 
 const FIRST_PAUSE_TICKS = 2;
-/** The longest back-off before a removed neighbour is told again, in ticks (our choice: five minutes). */
+/**
+ * The longest back-off before a removed neighbour is offered the proof of its removal again, in ticks (our choice: five
+ * minutes).
+ */
 const MAX_PAUSE_TICKS = 64;
 
 export interface NonMembersPort {
@@ -37,7 +46,10 @@ export class NonMembers {
   /** Neighbours who have left by themselves, each with the remaining ticks of its grace period. */
   readonly #leaving = new Map<PeerId, number>();
 
-  /** Removed neighbours who have not shown that they have their removal. One with a full disk could not save it. */
+  /**
+   * Removed neighbours whose summaries do not list their removal yet, each with a back-off for offering it again. A
+   * neighbour with a full disk may have failed to save the removal.
+   */
   readonly #unaware = new Map<PeerId, { retries: number; ticks: number }>();
 
   constructor(port: NonMembersPort) {
@@ -45,17 +57,21 @@ export class NonMembers {
     this.#members = port.members;
   }
 
-  /** Whether the neighbour may get this message: a non-member gets no summaries. The replicas check its requests. */
+  /**
+   * Whether this anti-entropy message may be sent to the neighbour: a non-member gets no `have`. Each replica checks a
+   * non-member's `want` itself.
+   */
   mayGet(peer: PeerId, { type }: SyncMessage): boolean {
     return type !== 'have' || !this.#members.isOutside(peer);
   }
 
   /**
-   * Call it after the members have changed.
+   * Offers new non-members the proof of their removal, or starts the grace period of those who left. Call it after the
+   * members have changed.
    * @param inside the neighbours who were members before
    */
   membersChanged(inside: readonly PeerId[]): void {
-    // A stranger may just have sent its grant, from which this device can tell why it is out.
+    // A queued non-member may just have sent its grant, from which this device can now prove why it is no member.
     for (const peer of this.#waiting.keys())
       if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))
@@ -63,7 +79,10 @@ export class NonMembers {
       else this.#turnAway(peer);
   }
 
-  /** Repeats proofs that are due, and ends grace periods. Call it every few seconds. */
+  /**
+   * Offers removed neighbours the proof of their removal again when their back-off is over, and ends grace periods.
+   * Call it every few seconds.
+   */
   tick(): void {
     for (const [peer, wait] of this.#unaware) {
       if (!this.#members.isOutside(peer)) this.#unaware.delete(peer);
@@ -81,14 +100,17 @@ export class NonMembers {
     }
   }
 
-  /** Call it when the link to a neighbour ends. The neighbour gets the proof of its removal on its next link. */
+  /**
+   * Stops the retries for a neighbour whose link has ended. The neighbour gets the proof of its removal on its next
+   * link.
+   */
   left(peer: PeerId): void {
     this.#unaware.delete(peer);
   }
 
   /**
-   * Filters a neighbour's message.
-   * @returns the part that anti-entropy may process now
+   * Filters a neighbour's anti-entropy message, and queues what must wait until the sender is known to be a member.
+   * @returns the part of the message that anti-entropy may process now, if any
    */
   receive(from: PeerId, message: SyncMessage): SyncMessage | undefined {
     if (message.type === 'hello' || !this.#members.isOutside(from)) return message;

@@ -8,7 +8,8 @@ import type { MembershipLog, MemberRole } from './membership-log.ts';
 export const RANKS: readonly MemberRole[] = ['owner', 'admin', 'member', 'reader'];
 
 /**
- * Every person who is or was in the group. A suspended device shows as out, since its removal is about to be repeated.
+ * Every person who is or was in the group. A suspended device, whose removal was undone by a concurrent change, shows
+ * as removed, since that removal is about to be repeated.
  */
 export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
@@ -26,7 +27,8 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   return [...people].map(([id, { isIn, devices }]) => {
     const reassigned = devices.map((device) => log.members.get(device)!).filter(({ former }) => former);
     const inside = devices.filter(isActive);
-    // A device that joined by itself, and was claimed later, keeps the role that it had.
+    // A device that joined as a separate person, and was later claimed by this one, keeps its role. So the person shows
+    // with the highest role of their devices.
     const roles = inside.map((device) => log.roles?.roleOf(device));
     const role = RANKS.find((one) => roles.includes(one));
     return { id, name: log.nameOf(id), isIn, role, devices, inside, reassigned };
@@ -34,8 +36,8 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
 }
 
 /**
- * Maps each claimed device that has signed no profile to the person who claims it. A device with a profile decides for
- * itself, so nobody can claim the messages of another.
+ * Maps each device that a person claims as their own, and that has signed neither an `agree` nor a profile, to that
+ * person. A device with a profile decides for itself, so nobody can claim the messages of another.
  */
 function claimedIn(log: MembershipLog): ReadonlyMap<PeerId, PeerId> {
   const { grants } = log;

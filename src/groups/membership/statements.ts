@@ -21,11 +21,14 @@ export interface Add extends Origin {
   readonly device: PeerId;
   readonly isOwn: boolean;
   readonly name: string;
-  /** True if `device` is the key of an invite link: no member, but able to admit one device. */
+  /** True if `device` is a link key: no member, but able to admit one device. */
   readonly isKey?: boolean | undefined;
-  /** Set if a node signed the grant without asking its user: how many ended grants of the device it knew. */
+  /**
+   * Set if a node signed the grant without asking its user: how many ended grants of the device the signer knew. A
+   * higher actual number shows that the signer had missed a removal, which then prevails.
+   */
   readonly knew?: number | undefined;
-  /** In v3: the succession that the author follows. */
+  /** In v3: the id of the succession whose owner the author accepts. */
   readonly reign?: string;
 }
 
@@ -37,17 +40,26 @@ export interface Removal extends Origin {
   readonly ends: readonly string[];
   /** The ids of the removed device's statements that still count. */
   readonly keeps: readonly string[];
-  /** The number of the removed device's last message that still counts. */
+  /** The sequence number of the removed device's last message that still counts. */
   readonly upTo: number;
-  /** Set in an `expel` of v3, which ends all grants of a person. It replaces `upTo`. */
+  /**
+   * The last message that still counts of each removed device, in place of `upTo`. Set in an `expel` statement of v3,
+   * which ends all grants of a person.
+   */
   readonly last?: Positions;
-  /** In a goodbye of v3: how many other grants of its device the author knew to have ended. */
+  /**
+   * In a goodbye of v3: how many other grants of its device the author knew to have ended. Members use the number to
+   * tell leaving from being removed.
+   */
   readonly knew?: number | undefined;
-  /** In v3: true if the removal ends a backup's grant that nobody has seen, so its author never forgets the removal. */
+  /**
+   * In v3: true if the removal ends a backup's grant that nobody has seen, so garbage collection must retain the
+   * removal.
+   */
   readonly isRevocation?: boolean | undefined;
 }
 
-/** The number of the last message of each device. A device that is not listed has 0. */
+/** The sequence number of the last message of each device. A device that is not listed has 0. */
 export type Positions = ReadonlyMap<PeerId, number>;
 
 /** A device agrees to belong to the person who claimed it. */
@@ -60,7 +72,7 @@ export interface ProfileStatement extends Origin {
   readonly type: 'profile';
   readonly name: string;
   readonly key: Uint8Array;
-  /** In v3: the succession that the device follows. */
+  /** In v3: the id of the succession whose owner the device accepts. */
   readonly reign?: string;
 }
 
@@ -71,7 +83,7 @@ export interface NewSecret extends Origin {
   readonly replaces: readonly string[];
   /** The first 8 bytes of the id of each grant that the author knew to have ended. See `key-access.ts`. */
   readonly out?: Uint8Array | undefined;
-  /** In v3: the count of the newest {@link Forget} that the author knew at each grant. */
+  /** In v3: by grant id, the `count` of the newest {@link Forget} signed under that grant that the author knew. */
   readonly forgot?: ReadonlyMap<string, number> | undefined;
 }
 
@@ -85,7 +97,7 @@ export interface Restriction extends Origin {
   readonly last: Positions;
 }
 
-/** Ends restrictions. */
+/** Ends restrictions, which makes a reader a member again. */
 export interface Release extends Origin {
   readonly type: 'release';
   readonly ends: readonly string[];
@@ -115,7 +127,7 @@ export interface Succession extends Roles {
   readonly owner: string;
 }
 
-/** Drops the author's earlier statements that are no longer needed. */
+/** Garbage collection: drops the author's earlier statements that are no longer needed. */
 export interface Forget extends Origin {
   readonly type: 'forget';
   readonly keeps: readonly string[];
@@ -125,7 +137,8 @@ export interface Forget extends Origin {
 interface Unknown extends Origin {
   readonly type: 'unknown';
   /**
-   * In v2: true if the type is `upgrade`. Release 9ff840f does not know that type, so it counts like any unknown one.
+   * In v2: true if the type is `upgrade`. Release 9ff840f does not know that type, so the statement must count like any
+   * unknown one.
    */
   readonly isUpgrade?: boolean;
 }
@@ -134,20 +147,23 @@ type OfV2 = Add | Removal | Agreement | ProfileStatement | NewSecret | Unknown;
 export type Statement = OfV2 | Restriction | Release | Charter | Succession | Forget;
 
 export interface SignedStatement<S extends Statement = Statement> {
-  /** The SHA-256 of `signed` in hex. Before v3, its first half. */
+  /** The SHA-256 of `signed` in hex. Before group protocol v3, only the first half of that hash. */
   readonly id: string;
   readonly by: PeerId;
   readonly statement: S;
   readonly signed: Uint8Array;
 }
 
-/** In v2: the `add` statements, and the removals, that a device can sign under one grant (our choice). */
+/**
+ * In v2: the most `add` statements, and separately the most removals, that a device can sign under one grant (our
+ * choice).
+ */
 export const MAX_PER_GRANT = 128;
 /** The most statements that a `secret` can replace: two for each of 256 devices. */
 export const MAX_REPLACED = 512;
 /**
- * In v2: the statements of each type that count at one grant. Of the last three types the newest stay, and their quotas
- * leave room for those that a removal keeps.
+ * In v2: the most statements of each type that count under one grant. Of `profile`, `secret` and unknown types the
+ * newest stay, and their quotas leave room for those that a removal lists in `keeps`.
  */
 export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   add: MAX_PER_GRANT,

@@ -1,7 +1,7 @@
 /**
- * Translates the statements of group protocol v1 and v2 into those of v3, whose evaluation then decides about them. In
- * the creator's reign, and without a charter, that gives the members that v2 found. docs/protocol/appendix-upgrades.md
- * specifies the translation.
+ * Translates the statements of group protocol v1 and v2 into those of v3, whose evaluation then decides which count. In
+ * the creator's reign, and without a charter, the result is the members that v2 found.
+ * docs/protocol/appendix-upgrades.md specifies the translation.
  *
  * A translated statement keeps its id of 16 bytes. On the wire of v3, 16 zero bytes follow it. Sans-I/O.
  */
@@ -14,20 +14,25 @@ import type { Add, Removal, SignedStatement } from '../statements.ts';
 import { groupBy } from '../v3/grant-tree.ts';
 
 /**
- * Translates a whole log. The result does not depend on the order of the statements.
+ * Translates all v1 and v2 statements of a membership log into v3. The result does not depend on the order of the
+ * statements.
  * @param roster has the statements of v1
  * @param statements the statements of v2
  */
 export function translated(roster: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
   const all = [
     ...translateV1(roster).statements.filter((one) => !isRemoval(one)),
-    // Each v1 removal is translated separately, since a removal of v3 may keep one and cut another.
+    // Each v1 removal is translated separately, since a removal of v3 may leave one of them valid and invalidate
+    // another.
     ...roster.statements.flatMap((one) => removalsIn(roster.evaluatedGrants, [one])),
     ...statements,
   ];
   const byId = new Map(all.map((one) => [one.id, one]));
   const byPlace = groupBy(all, ({ statement }) => statement.place);
-  /** In v3 a removal also ends the keys that its target has signed, so it has to keep what those have signed. */
+  /**
+   * Translates an id in a removal's `keeps`. In v3 a removal also ends the link keys that its target granted, so a kept
+   * link key needs its own statements kept, too.
+   */
   const withDependents = (id: string): readonly string[] => {
     const one = byId.get(id);
     if (one === undefined) return [id];
@@ -41,8 +46,9 @@ export function translated(roster: V1Roster, statements: Iterable<SignedStatemen
 }
 
 /**
- * v2 lets a claimed device invite before it has agreed, and v3 does not. So that its guests stay, using the grant
- * counts as agreeing. @param under the statements that name the grant as their place
+ * Synthesises the `agree` of a claimed device that has invited somebody without signing one. v2 allows that and v3 does
+ * not, so the people whom the device admitted would otherwise be lost.
+ * @param under the statements that were signed under the device's grant
  */
 function impliedAgreement(
   { id, statement: { isOwn, device, count } }: SignedStatement<Add>,
@@ -71,7 +77,10 @@ function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): re
   }));
 }
 
-/** The ids of a statement's translations. Each further part of a removal appends the id of the grant that it ends. */
+/**
+ * The ids of a statement's translations. A removal of several grants becomes one removal for each: all but the first
+ * get the id of their grant appended.
+ */
 function idsOf(one: SignedStatement): readonly string[] {
   const others = isRemoval(one) ? endsOf(one).slice(1) : [];
   return [one.id, ...others.map((grant) => one.id + (grant === CREATION ? 'f'.repeat(one.id.length) : grant))];

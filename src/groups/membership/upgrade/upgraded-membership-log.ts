@@ -18,7 +18,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   #v1: V1Roster = new V1Roster(this.roster.creator);
   /** The v2 statements of which a translation is stored, by id. */
   #v2: ReadonlyMap<string, SignedStatement> = new Map();
-  /** The ids of all translations. */
+  /** The ids of all statements that were translated from v1 or v2, to tell them from those signed under v3. */
   #translated: ReadonlySet<string> = new Set();
 
   override idOf(signed: Uint8Array): string {
@@ -60,7 +60,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     }
     const isNews = this.#evaluate(v2, v3);
     const isV1News = this.#mergeV1(v1);
-    // The v1 statements may have brought the grants under which the others were signed.
+    // The v1 statements may have brought the grants under which the v2 and v3 statements were signed, so evaluate
+    // again.
     if (isV1News) this.#evaluate(v2, v3);
     if (isNews || isV1News) this.unused.clear();
     return isNews || isV1News;
@@ -85,8 +86,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Merges v1 statements. The rules of v1 evaluate them, and drop those that a v1 removal cuts. So a statement that v3
-   * would refuse must not reach these rules.
+   * Merges v1 statements. The rules of v1 evaluate them, and drop those that a v1 removal invalidates. So a statement
+   * that v3 would refuse must not reach these rules.
    * @returns whether anything changed
    */
   #mergeV1(given: readonly SignedV1Statement[]): boolean {
@@ -101,18 +102,19 @@ export class UpgradedMembershipLog extends V3MembershipLog {
       return roster;
     };
     const all = rosterOf([...lasting, ...news]);
-    // In v1 newer grants can displace older ones, so the new statements are refused if a pinned one would go.
+    // In v1 newer grants can displace older ones, so the new statements are refused if that would drop a statement that
+    // a charter or a succession pins (lists in `keeps`).
     const roster = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rosterOf(lasting);
     this.#v1 = roster;
     return roster.statements.length !== before.length || before.some(({ id }) => !roster.has(id));
   }
 
-  /** Whether a v1 `add` or removal is cut by a removal of v2 or v3, or conflicts with the roles of v3. */
+  /** Whether a v1 `add` or removal is invalidated by a removal of v2 or v3, or conflicts with the roles of v3. */
   #isOverruled({ id, by, statement }: SignedV1Statement): boolean {
     if (statement.type !== 'add' && statement.type !== 'remove') return false;
     const { grants, tree, authority, pinned } = this.roster.result;
     if (pinned.has(id)) return false;
-    // A statement of v1 names no grant, so it may stand under any of its author's.
+    // A statement of v1 names no grant, so it may count under any of its author's grants.
     const cuts = grants
       .filter(({ device, add }) => device === by && this.#v1.evaluatedGrants.some((grant) => grant.add === add))
       .map(({ ends }) => ends.filter((end) => !end.statement.keeps.some((kept) => kept.startsWith(id))));
@@ -138,7 +140,10 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 }
 
-/** Tells the version by the field `place`: it is bytes in v3, text in v2, and absent in v1. */
+/**
+ * Whether a statement is of group protocol v3. Its field `place` tells: it is bytes in v3, text in v2, and absent in
+ * v1.
+ */
 function isOfV3(signed: Uint8Array): boolean {
   return isBytes((bodyOf(signed) as { readonly place?: unknown } | null | undefined)?.place);
 }

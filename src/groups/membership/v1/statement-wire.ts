@@ -43,7 +43,10 @@ const unknown = z.pipe(
   z.transform(({ at: time }): V1Statement => ({ type: 'unknown', at: time })),
 );
 
-/** Size limits in bytes, with unknown fields: for the {@link GRANT_TYPES}, and for all other types. */
+/**
+ * The maximum size of a signed statement in bytes, unknown fields included: for the {@link GRANT_TYPES}, and for all
+ * other types.
+ */
 const MAX_STATEMENT_BYTES: number = 64 * 1_024;
 const MAX_OTHER_BYTES = 4_096;
 const GRANT_TYPES: ReadonlySet<unknown> = new Set(['add', 'remove', 'profile']);

@@ -24,7 +24,8 @@ export function translateV1(roster: V1Roster): TranslatedV1 {
 }
 
 /**
- * Translates a grant into an `add` and, for a claimed device, an `agree`. Its depth serves as `count`, which v1 lacks.
+ * Translates a grant into an `add` and, for a claimed device, an `agree`. The grant's depth in the tree of inviters
+ * serves as the Lamport timestamp `count`, which v1 lacks.
  */
 function* entryOf(
   { add: id, device, person, above }: V1Grant,

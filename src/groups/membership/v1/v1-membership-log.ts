@@ -10,7 +10,10 @@ import { shortHash } from '../../keys/group-crypto.ts';
 
 export class V1MembershipLog extends V1Roster implements MembershipLog {
   readonly #our: PeerId;
-  /** In group protocol v1 only a removal rotates the key, and it carries its own secret. */
+  /**
+   * In group protocol v1 the group key is never stale: only a removal rotates it, and the removal names the new secret
+   * itself.
+   */
   readonly isKeyStale = false;
   readonly suspended: readonly PeerId[] = [];
   readonly uncounted: readonly PeerId[] = [];
@@ -76,7 +79,7 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return this.canRemove(this.#our, device);
   }
 
-  /** Only removed devices are outside: v1 gives the whole membership log to any other neighbour. */
+  /** Only removed devices are treated as non-members: v1 gives the whole membership log to any other neighbour. */
   isOutside(peer: PeerId): boolean {
     return this.isRemoved(peer);
   }
@@ -115,11 +118,11 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
   }
 
   *revoke(): Iterable<V1Statement> {
-    // Group protocol v1 drops a removal whose grant is unknown.
+    // Yields nothing: group protocol v1 drops a removal whose grant is unknown.
   }
 
   *rotateKey(): Iterable<V1Statement> {
-    // In group protocol v1 only a removal rotates the key.
+    // Yields nothing: in group protocol v1 only a removal rotates the group key.
   }
 
   *introduce(profile: OwnProfile, nowMs: number): Iterable<V1Statement> {
@@ -132,9 +135,10 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
 
 /**
  * The statement by which this device publishes its person and name, if one is due.
- * @param type `profile` comes first, with the name in plain characters. `name` follows if the full name differs
- * @returns `undefined` if the log agrees already, or if this device has signed it before. Another device may have
- *   signed another name since
+ * @param type `profile` comes first, with the name reduced to the characters that release 8aa7245 accepts. `name`
+ *   follows if the full name differs
+ * @returns `undefined` if the membership log has this person and name already, or if this device has signed the same
+ *   statement before. Another device may have signed another name since
  */
 function introduction(
   type: 'profile' | 'name',
@@ -147,7 +151,8 @@ function introduction(
   if (before?.isIn !== true) return undefined;
   const plain = v1NameOf(name, person.slice(0, 8));
   const last = roster.lastOf(our, type)?.statement;
-  // The time must follow that of all statements by the person's devices, even if a clock was ahead then.
+  // The newest statement wins, so its time must exceed that of all statements of this type by the person's devices,
+  // even if a clock was ahead then.
   const at = Math.max(nowMs, roster.newestAt(before.person, type) + 1);
   if (type === 'name') return roster.nameOf(person) === name || last?.name === name ? undefined : { type, name, at };
   const isKnown = before.person === person && roster.plainNameOf(person) === plain;

@@ -23,7 +23,10 @@ export type V1Statement =
       readonly at: number;
     }
   | V1Removal
-  /** A device names its person, and gives that person's name in plain characters. */
+  /**
+   * A device names its person, and gives that person's name in plain form: reduced to the characters that release
+   * 8aa7245 accepts.
+   */
   | { readonly type: 'profile'; readonly person: PeerId; readonly name: string; readonly at: number }
   /** The person's name with all characters. It counts while its plain form equals the name in the profile. */
   | { readonly type: 'name'; readonly name: string; readonly at: number }
@@ -38,7 +41,7 @@ export interface V1Removal {
   readonly adds: readonly string[];
   /** The ids of the removed device's statements that still count. */
   readonly keeps: readonly string[];
-  /** The number of the removed device's last message that still counts. */
+  /** The sequence number of the removed device's last message that still counts. */
   readonly upTo: number;
   /** The hash of a new epoch secret that only the remaining members get. Empty if the device removes itself. */
   readonly secret: string;
@@ -50,19 +53,22 @@ export interface SignedV1Statement<S extends V1Statement = V1Statement> {
   readonly by: PeerId;
   readonly statement: S;
   readonly signed: Uint8Array;
-  /** True if release 8aa7245 cannot read the statement, since it has a type or a field that this release lacks. */
+  /** True if release 8aa7245 cannot read the statement, since it has a type or a field that 8aa7245 does not know. */
   readonly isExtended?: boolean;
 }
 
 /** The most devices in a group, and the most that one person may admit (our choice). */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
-/** The most grants in a group, and by one device, when those that have ended count, too (our choice). */
+/** The most grants in a group, and by one device, including grants that have ended (our choice). */
 const MAX_GRANTS: number = 4 * MAX_DEVICES;
 const MAX_GRANTS_EACH: number = 4 * MAX_ADMITTED;
 /** The most statements of unknown types that each device can have (our choice). The newest stay. */
 const MAX_UNKNOWN_EACH = 16;
-/** The most ids of dropped statements that a roster remembers: as many as may count. */
+/**
+ * The most ids of dropped statements that a roster remembers, so that anti-entropy does not request them again. The
+ * limit is as high as the number of statements that may count.
+ */
 const MAX_DROPPED = 4_096;
 /** The id of the creator's grant, which no `add` makes. */
 const CREATION = 'creation';
@@ -89,7 +95,10 @@ export class V1Roster {
   #statements: ReadonlyMap<string, SignedV1Statement> = new Map();
   #grants: readonly V1Grant[] = [];
   #members: ReadonlyMap<PeerId, Member> = new Map();
-  /** Ids of received statements that do not count. Anti-entropy does not request them again until the log changes. */
+  /**
+   * Ids of received statements that do not count. Anti-entropy does not request them again until the membership log
+   * changes.
+   */
   readonly #dropped = new Set<string>();
 
   constructor(creator: PeerId) {
@@ -123,7 +132,10 @@ export class V1Roster {
     return this.has(id) || this.#dropped.has(id);
   }
 
-  /** Records that a peer sent these statements, for {@link knows}. Call it after {@link learn}. */
+  /**
+   * Records that a peer sent the statements with these ids, so that {@link knows} covers the dropped ones. Call it
+   * after {@link learn}.
+   */
   noteReceived(ids: readonly string[]): void {
     for (const id of ids) if (!this.has(id)) this.#dropped.add(id);
     keepNewest(this.#dropped, MAX_DROPPED);
@@ -142,14 +154,17 @@ export class V1Roster {
     return this.#members.get(device)?.isIn === true;
   }
 
-  /** Whether the device is out, and did not leave by itself. */
+  /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const isEnd = ({ by, statement }: SignedV1Statement<V1Removal>): boolean =>
       by !== device && statement.device === device;
     return !this.isIn(device) && this.#all<V1Removal>('remove').some(isEnd);
   }
 
-  /** The person's name: the full form if it matches the plain one, and otherwise the plain form. */
+  /**
+   * The person's name: the one in their newest `name` statement if that reduces to {@link plainNameOf}, and otherwise
+   * the plain name.
+   */
   nameOf(person: PeerId): string {
     const plain = this.plainNameOf(person);
     const full = newestName(this.#signedBy<Name>(person, 'name'));
@@ -183,7 +198,7 @@ export class V1Roster {
       .at(-1);
   }
 
-  /** The device's newest statements that release 8aa7245 does not forward. */
+  /** The device's newest statements that nodes of release 8aa7245 cannot read, and so do not forward. */
   extendedBy(device: PeerId, max: number): readonly SignedV1Statement[] {
     return this.statements
       .filter(
@@ -200,7 +215,7 @@ export class V1Roster {
     return [...new Set(hashes)].filter((hash) => hash !== '').sort();
   }
 
-  /** Whether the device may admit one more. */
+  /** Whether the device is a member, and the size limits allow it to admit one more device. */
   canAdd(device: PeerId): boolean {
     return this.isIn(device) && hasRoom(this.#grants, this.#members.get(device)?.person);
   }
@@ -256,7 +271,8 @@ export class V1Roster {
 }
 
 /**
- * Finds all grants from the creator downwards, since only the holders of grants above a grant can end it.
+ * Finds all grants from the creator downwards, since apart from its own device, only the direct and indirect inviters
+ * can end a grant.
  * @param sorted by id, so that all members get the same result
  */
 function grantsIn(
@@ -293,7 +309,8 @@ function grantsIn(
         above: [grant, ...above],
         upTo: Infinity,
       };
-      // A person's devices come first, since each of them can remove those whom one of them admitted.
+      // Evaluate a person's own devices before the people whom they admitted, since each of these devices can remove
+      // those people.
       if (isOwnDevice) line.unshift(below);
       else line.push(below);
     }
@@ -302,7 +319,7 @@ function grantsIn(
 }
 
 /**
- * Whether the limits allow one more grant.
+ * Whether the size limits of the group and of each inviter allow one more grant.
  * @param by the person who would sign it
  */
 function hasRoom(grants: readonly V1Grant[], by: PeerId | undefined): boolean {
@@ -350,8 +367,8 @@ function endsOf(
 }
 
 /**
- * Whether a statement has the authority of `up`, a grant above `grant`: its author is the device of `up`, or another
- * device of that person.
+ * Whether a statement has the authority of `up`, the grant of a direct or indirect inviter of `grant`: its author is
+ * the device of `up`, or another device of that person.
  */
 function isFor(
   up: V1Grant,

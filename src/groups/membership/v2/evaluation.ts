@@ -5,7 +5,8 @@
  *   - The creator is a member. Every member can admit other people, and devices of their own.
  *   - A member can remove those whom they admitted, directly or through others. A person's devices can remove each
  *     other.
- *   - A removal names what still counts of the removed device. Its author can correct that later.
+ *   - A removal names the removed device's statements and messages that still count. Its author can correct that list
+ *     with a later removal.
  *   - If two devices of a person remove each other, the one that was admitted first stays.
  *   - A new admission restores no earlier rights.
  *   - A link key signs a goodbye once it has admitted somebody. If it signs two, two people hold it, and neither
@@ -20,12 +21,12 @@ import { StatementIndex } from './statement-index.ts';
 import { byAge, CREATION } from '../statements.ts';
 import type { SignedStatement } from '../statements.ts';
 
-/** The most open grants in a group, and the most that one person has signed (our choice). */
+/** The most grants that have not ended: in a group, and among those that one person has signed (our choice). */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
 /** The most grants in a group, including those that have ended. */
 const MAX_GRANTS: number = 4 * MAX_DEVICES;
-/** The most stored statements that do not count. */
+/** The most statements that are stored although they do not count, since a later statement can make them count. */
 const MAX_IDLE = 1_024;
 
 const FIRST = { add: CREATION, isKey: false, since: 0, under: undefined, home: undefined };
@@ -68,7 +69,7 @@ export function evaluateV2(creator: PeerId, given: Iterable<SignedStatement>): M
   return { grants, counted, stored: new Map([...counted, ...[...idle].slice(0, MAX_IDLE)]) };
 }
 
-/** Whether the limits allow one more grant by the person who holds `by`. */
+/** Whether the size limits allow one more grant by the person who holds the grant `by`. */
 export function hasRoom(grants: readonly EvaluatedGrant[], by: EvaluatedGrant | undefined): boolean {
   const open = grants.filter(({ ends }) => ends.length === 0);
   const letIn = open.filter(({ under }) => by !== undefined && under !== undefined && personAt(under) === personAt(by));
@@ -104,8 +105,9 @@ function devicesOf(first: EvaluatedGrant, index: StatementIndex): readonly Evalu
 }
 
 /**
- * The statements of a person's devices, and the removals by people above them, as claims in order of seniority.
- * @param counted the counting statements of the people above
+ * The input for `resolveConflicts`, in order of priority: the removals by a person's direct and indirect inviters, and
+ * then the statements of the person's devices, the most senior device first.
+ * @param counted the counting statements of the people evaluated so far, who include those inviters
  */
 function claimsOf(
   devices: readonly EvaluatedGrant[],

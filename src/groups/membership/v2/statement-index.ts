@@ -36,7 +36,10 @@ export class StatementIndex {
     );
   }
 
-  /** The removals of a grant by its own person and by the people above it, the highest authority first. */
+  /**
+   * The removals of a grant by its own person and by that person's direct and indirect inviters, the highest authority
+   * first.
+   */
   removalsOf(place: string): readonly SignedStatement<Removal>[] {
     return once(this.#overruling, place, () => this.#removalsOf(place));
   }
@@ -50,7 +53,8 @@ export class StatementIndex {
   }
 
   /**
-   * The statements signed under a grant, within the quotas. Those that another device's removal keeps take precedence.
+   * The statements signed under a grant, limited to the quota of each type. Those that another device's removal lists
+   * in `keeps` get the quota first.
    */
   at(place: string, device: PeerId): readonly SignedStatement[] {
     return once(this.#found, place, () => this.#at(place, device));

@@ -14,7 +14,9 @@ import type { SignedStatement, Statement } from '../statements.ts';
 const MAX_KEPT: number = 4 * MAX_PER_GRANT;
 /** The most grants of one device that a removal can end. */
 const MAX_ENDS = 64;
-/** Size limits in bytes: for known types, which can have long lists, and for unknown types. */
+/**
+ * The maximum size of a signed statement in bytes: for known types, which can have long lists, and for unknown types.
+ */
 const MAX_BYTES: number = 32 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;
 
@@ -25,7 +27,8 @@ const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
 const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === BOX_KEY_BYTES));
 
-// Releases that do not know `knew` and `out` count a statement whatever these hold, so this one must, too.
+// Malformed `knew` and `out` fields are ignored: releases that do not know them count the statement whatever they hold,
+// and all releases must agree.
 const known = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('add'),

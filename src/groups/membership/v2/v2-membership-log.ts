@@ -37,7 +37,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   isSpare(device: PeerId): boolean {
-    // A device that has yet to update has only a v1 profile.
+    // A device with a v1 profile is no spare key, even without a v2 profile: it has yet to update.
     return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 
@@ -108,7 +108,8 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   *rotateKey(newSecret: () => string): Iterable<Statement> {
     const our = this.our;
     if (this.isIn(our) && !this.roster.mayRotate(our) && this.mayAdd()) {
-      // This grant has no quota left for secrets, so the device claims itself: a new grant has a quota of its own.
+      // This grant has no quota left for secrets, so the device admits itself again as its person's device: a new grant
+      // has a quota of its own.
       const { person } = this.members.get(our)!;
       yield this.roster.add(our, our, true, this.nameOf(person));
       yield this.roster.agreement(
@@ -128,7 +129,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     if (!this.isIn(our) || this.suspended.includes(our)) return;
     yield* this.ownStatements(profile, boxKey);
     for (const device of this.roster.toConfirm(our)) yield this.#removal(device, this.members.get(device)?.upTo ?? 0);
-    // The last removal of the quota is reserved for leaving.
+    // The last removal of this device's quota is reserved for leaving.
     for (const device of this.roster.orphans(our)) if (this.removalsLeft > 1) yield this.#removal(device, 0);
     for (const removal of this.roster.repeated(our)) if (this.removalsLeft > 1) yield removal;
   }

@@ -11,7 +11,10 @@ import { StatementIndex } from './statement-index.ts';
 import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statements.ts';
 import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statements.ts';
 
-/** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */
+/**
+ * The share of a device's removal quota that is reserved for its user (our choice). The device automatically confirms
+ * the goodbyes of others with removals only while it has more than this left.
+ */
 const RESERVED_REMOVALS: number = MAX_PER_GRANT / 2;
 
 export class V2Roster extends BaseRoster {
@@ -50,7 +53,7 @@ export class V2Roster extends BaseRoster {
     return [...new Set([...earlier, ...super.secrets])].sort();
   }
 
-  /** Whether a v2 removal of its author cuts this v1 statement. */
+  /** Whether this v1 statement is invalid because a v2 removal of its author does not list it in `keeps`. */
   isTooLate({ by, id }: Pick<SignedStatement, 'by' | 'id'>): boolean {
     const earlier = new Set(this.#v1.statements);
     const ends = this.state.grants.flatMap((grant) => (grant.device === by ? grant.ends : []));
@@ -71,25 +74,25 @@ export class V2Roster extends BaseRoster {
     return { type: 'upgrade', ...this.origin(by) };
   }
 
-  /** Whether the device can admit one more. */
+  /** Whether the quota of `by` and the group's size limits allow `by` to admit one more device. */
   mayAdd(by: PeerId): boolean {
     const grant = this.signingGrantOf(by);
     return grant !== undefined && this.#left(grant, 'add') > 0 && hasRoom(this.state.grants, grant);
   }
 
-  /** How many more removals that device can sign. */
+  /** How many more removals the quota of the device `by` allows. */
   removalsLeft(by: PeerId): number {
     const grant = this.signingGrantOf(by);
     return grant === undefined ? 0 : this.#left(grant, 'remove');
   }
 
-  /** Whether that device would be out if `by` removed it. */
+  /** Whether a removal of `device` by `by` would take effect, found by a trial evaluation. */
   mayRemove(by: PeerId, device: PeerId): boolean {
     if (this.removalsLeft(by) === 0) return false;
     return !this.#after(by, this.removal(by, device, 0)).isIn(device);
   }
 
-  /** A trial roster with one more statement, whose id is `trial`. */
+  /** A copy of this roster with one more unsigned statement, whose id is `trial`, to test that statement's effect. */
   #after(by: PeerId, statement: Statement): V2Roster {
     const trial = new V2Roster(this.creator);
     trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
@@ -111,11 +114,13 @@ export class V2Roster extends BaseRoster {
    */
   removal(by: PeerId, device: PeerId, upTo: number, unseen: readonly string[] = []): Removal {
     const ends = this.state.grants.filter((grant) => grant.device === device).map(({ add }) => add);
-    // The device's unused link keys end with it. Its removal of `by` is not kept either, since it may be stolen.
+    // `keeps` omits the grants of the device's unused link keys, so that they end with the device. It also omits the
+    // device's removal of `by`, since the device may be stolen.
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
-    // A goodbye may arrive without the newest removal of a device, so it keeps those that this one replaced, too.
+    // A goodbye may reach a member without the newest removal that its author signed for some device. So the goodbye
+    // also keeps the earlier removals that the newest one replaced.
     const replaced = this.statements.filter(({ statement }) => by === device && statement.type === 'remove');
     const keeps = [...this.state.counted.values(), ...replaced]
       .filter((one) => one.by === device && !unused.has(one.id))
@@ -128,7 +133,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Drafts the removal of a grant that nobody has seen. Its device is unknown, so the grant's id stands in for that.
+   * Drafts the removal of a grant that nobody has seen. The grant's device is unknown, so the grant's id, repeated,
+   * fills the field `device`.
    */
   revocation(by: PeerId, grant: string): Removal {
     return {
@@ -141,7 +147,7 @@ export class V2Roster extends BaseRoster {
     };
   }
 
-  /** Drafts again the removals that were undone, where `by` has the authority. */
+  /** Drafts again the removals that a concurrent change has undone, where `by` has the authority. */
   repeated(by: PeerId): readonly Removal[] {
     const our = this.signingGrantOf(by);
     if (our === undefined) return [];
@@ -161,7 +167,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Drafts a `secret` that replaces all others, also those that this device lacks. So withholding one stalls nobody.
+   * Drafts a `secret` statement that replaces all others, also those whose epoch secret this device lacks. So a member
+   * who withholds a secret stalls nobody.
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
@@ -172,13 +179,14 @@ export class V2Roster extends BaseRoster {
     return { type: 'secret', ...this.origin(by, grant?.add), hash, replaces, ...(out !== undefined && { out }) };
   }
 
-  /** Whether a new secret of that device would count. */
+  /** Whether the device has quota left for a `secret` statement, so that a key rotation by it would count. */
   mayRotate(by: PeerId): boolean {
     return this.#grantForSecrets(by) !== undefined;
   }
 
   /**
-   * A grant of the device with quota for a secret. Secrets that a removal keeps use it up, even if that is overruled.
+   * A grant of the device with quota left for a `secret` statement. The `secret` statements that a removal lists in
+   * `keeps` use up the quota, even if that removal is overruled.
    */
   #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
     const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {

@@ -2,7 +2,7 @@
 import type { Add, InvitePolicy, Removal, Restriction, SignedStatement } from '../statements.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
-/** The roles that a succession and the charters give. */
+/** The owner, the admins and the invite policy, as a succession and the charters of its reign set them. */
 export interface RoleTerms {
   /** The id of the succession, or `CREATION`. */
   readonly reign: string;
@@ -16,7 +16,7 @@ export class Authority {
   readonly #tree: GrantTree;
   readonly #restrictionsOf: (person: GrantNode) => readonly SignedStatement<Restriction>[];
 
-  /** @param restrictionsOf finds the open restrictions of a person */
+  /** @param restrictionsOf finds the restrictions of a person that no `release` has ended */
   constructor(
     tree: GrantTree,
     terms: RoleTerms,
@@ -25,7 +25,7 @@ export class Authority {
     [this.terms, this.#tree, this.#restrictionsOf] = [terms, tree, restrictionsOf];
   }
 
-  /** The authority that the same grants would have under other terms. */
+  /** The rights that the same grants would give with another owner, other admins or another invite policy. */
   under(terms: RoleTerms): Authority {
     return new Authority(this.#tree, terms, this.#restrictionsOf);
   }
@@ -57,7 +57,8 @@ export class Authority {
 
   /**
    * Whether the person may invite.
-   * @param add the id of an `add` that exists already, which a restriction can keep
+   * @param add the id of an `add` that exists already, which stays allowed if each restriction of the person lists it
+   *   in `keeps`
    */
   mayInvite(person: GrantNode, add: string = ''): boolean {
     if (this.isOfficer(person)) return true;
@@ -79,7 +80,8 @@ export class Authority {
 
   #allowsRemoval({ ends }: Removal, person: GrantNode): boolean {
     const named = this.#tree.grants.get(ends[0]!);
-    // A backup's grant is unknown until somebody restores it. The removal is judged then.
+    // Allow the removal of an unknown grant: a backup's grant is unknown until somebody restores the backup. The
+    // author's authority is checked then.
     return named === undefined || this.mayEnd(person, named);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Drafts charters and successions so that new roles change nothing that has happened (docs/protocol/membership.md,
- * "Rules for signing"). Sans-I/O.
+ * Drafts charters and successions so that new roles have no retroactive effect (docs/protocol/membership.md, "Rules for
+ * signing"). Sans-I/O.
  */
 import type { Charter, SignedStatement, Succession } from '../statements.ts';
 import type { RoleTerms } from './authority.ts';
@@ -17,7 +17,11 @@ type Draft =
   | Omit<Charter, 'admins' | 'inviters' | 'keeps' | 'voids'>
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
 
-/** Completes a draft with these terms, and with the `keeps` and `voids` that leave the past as it is. */
+/**
+ * Completes a draft charter or succession with the admins and the invite policy of `terms`. So that the new roles are
+ * not retroactive, it lists in `keeps` the statements that must go on counting, and in `voids` those that must not
+ * begin to count.
+ */
 export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
   const { tree, counted, authority } = state;
   const next = authority.under(terms);
@@ -37,7 +41,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
   if (draft.type === 'succession') {
     keepLine(author);
-    // A device that was offline follows one handover after the other, so the earlier ones must stay pinned.
+    // A device that was offline follows one handover after the other, so the earlier ones must go on counting: list
+    // them in `keeps`.
     for (const one of counted.values()) if (one.statement.type === 'succession' && state.pinned.has(one.id)) keep(one);
   }
   const voids = new Set([
@@ -46,8 +51,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
     ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);
-  // An earlier pin may also have protected a statement from a cut. A trial evaluation finds such statements, and each
-  // round keeps more of them.
+  // The `keeps` of an earlier charter or succession may also have protected a statement from a removal of its author. A
+  // trial evaluation finds such statements, and each round adds more of them to `keeps`.
   for (;;) {
     const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
     const unsigned = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };

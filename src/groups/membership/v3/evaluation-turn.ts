@@ -7,7 +7,10 @@ import type { GrantTree } from './grant-tree.ts';
 
 type Kind = SignedStatement['statement']['type'] | 'claim' | 'goodbye';
 
-/** Statements of each kind that count at one grant. A negative quota keeps the newest, a positive one the oldest. */
+/**
+ * The most statements of each kind that count under one grant. A negative quota keeps the newest, a positive one the
+ * oldest.
+ */
 export const QUOTAS: Readonly<Record<Kind, number>> = {
   add: 512,
   claim: 128,
@@ -15,7 +18,8 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
-  // An offline device needs the oldest handover first. Those that it has followed are pinned, and use no quota.
+  // An offline device needs the oldest handover first. Those that it has accepted count through the `keeps` of the
+  // current succession, and use no quota.
   succession: 16,
   agree: -1,
   forget: -1,
@@ -38,9 +42,9 @@ export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
 }
 
 /**
- * Resolves the conflicts between a person's devices.
+ * Resolves the conflicts between the statements of one person's devices, such as mutual removals.
  * @param candidates by grant, with the person's first grant first. Those of one grant are sorted by age
- * @returns the ids of the candidates that stand
+ * @returns the ids of the candidates that survive the conflicts
  */
 export function standingOf(
   tree: GrantTree,
@@ -52,7 +56,8 @@ export function standingOf(
   ]);
   const ids = new Set(all.map(({ id }) => id));
   const goodbyes = all.filter((one) => tree.placeOf(one).isKey && kindOf(tree, one) === 'goodbye');
-  // Two people have used one link key, so neither gets in. A key claims no devices, so these share one grant.
+  // Two people have used one link key, so neither gets in. A link key cannot claim devices, so all these goodbyes are
+  // under one grant.
   if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
   const attackedBy = (removal: SignedStatement): readonly string[] => {
     if (!isRemoval(removal)) return [];
@@ -68,14 +73,16 @@ export function standingOf(
 }
 
 /**
- * The first claim of a cycle that depends on no claim outside it: a source of the graph's condensation. A claim that
- * only waits for a cycle must not decide it, since its device may have removed nobody.
+ * Picks the statement that wins a cycle of conflicts: the first one in a cycle that depends on nothing outside itself,
+ * which is a source of the graph's condensation. A statement that only waits for a cycle must not decide it, since its
+ * device may have removed nobody.
  */
 function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);
   const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
   let root = undecided[0]!;
-  // No earlier search reaches the root of the last one, so all that the root depends on also depends on the root.
+  // Search from each unreached statement in turn. No earlier search reaches the root of the last search, so all that
+  // this root depends on also depends on the root.
   for (root of unreached.values()) {
     const reached = [root];
     const reach = (id: string): void => {
@@ -91,15 +98,15 @@ function firstOfCircle(undecided: readonly Claim[]): Claim {
   return root;
 }
 
-/** Whether a `forget` that does not keep this statement discards it. */
+/** Whether garbage collection can drop this statement: a `forget` discards it unless it is listed in `keeps`. */
 export function isForgettable(tree: GrantTree, { statement }: SignedStatement): boolean {
   if (statement.type === 'remove') return tree.targetsOf(statement).length === 0;
   return statement.type === 'add' ? !statement.isOwn : statement.type === 'restrict' || statement.type === 'release';
 }
 
 /**
- * Applies the newest `forget` and the quotas.
- * @param standing the standing statements of one grant, the oldest first
+ * Filters one grant's statements by its newest `forget` (garbage collection), and by the quota of each kind.
+ * @param standing the statements of one grant that survived {@link standingOf}, the oldest first
  * @returns the statements that remain
  */
 export function retainedOf(tree: GrantTree, standing: readonly SignedStatement[]): ReadonlySet<SignedStatement> {

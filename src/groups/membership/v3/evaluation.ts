@@ -1,8 +1,8 @@
 /**
  * Evaluates the statements of a group under protocol v3 (docs/protocol/membership.md, "Evaluation" and "The result").
  *
- * People take turns: the owner, the admins, and then everybody from the creator downwards. Nobody has authority over an
- * earlier turn, so a turn never changes what was decided before it. Sans-I/O.
+ * People are evaluated one at a time, each in a "turn": the owner, the admins, and then everybody from the creator
+ * downwards. Nobody has authority over an earlier turn, so a turn never changes what was decided before it. Sans-I/O.
  */
 import type { MemberRole } from '../membership-log.ts';
 import { lastOf } from '../membership-state.ts';
@@ -14,15 +14,24 @@ import { byId } from './grant-tree.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 import { isRemoval, kindOf, retainedOf, standingOf } from './evaluation-turn.ts';
 
-/** The most `add` statements that count, including ended grants. Honest nodes stop inviting at half of it. */
+/**
+ * The most `add` statements that count, including ended grants. Nodes that follow the protocol stop inviting at half
+ * this number.
+ */
 export const MAX_GRANTS = 4_096;
-/** The most devices that one person can claim. Honest nodes stop at half of it. */
+/** The most devices that one person can claim as their own. Nodes that follow the protocol stop at half this number. */
 export const MAX_CLAIMS = 256;
-/** The most stored statements that do not count, and their total bytes. */
+/**
+ * The most statements that are stored although they do not count, and their most bytes in total. A later statement can
+ * make them count.
+ */
 const MAX_IDLE = 1_024;
 const MAX_IDLE_BYTES: number = 2 ** 20;
 
-/** The statements that a succession pins, if it is valid. */
+/**
+ * The statements that a succession pins: its `keeps` make them count regardless of roles, removals and quotas.
+ * `undefined` if the succession is invalid.
+ */
 export function pinsOf(tree: GrantTree, signed: SignedStatement | undefined): readonly SignedStatement[] | undefined {
   if (signed?.statement.type !== 'succession') return undefined;
   const pinned = tree.pinnedBy([...signed.statement.keeps, signed.id]);
@@ -40,10 +49,13 @@ export class V3State implements MembershipState {
   readonly grants: readonly EvaluatedGrant[];
   readonly counted: Map<string, SignedStatement> = new Map<string, SignedStatement>();
   readonly stored: ReadonlyMap<string, SignedStatement>;
-  /** The ids of the statements that count because a succession or a charter keeps them. */
+  /** The ids of the statements that count because a succession or a charter pins them, by listing them in `keeps`. */
   readonly pinned: Set<string> = new Set<string>();
   readonly voids: Set<string> = new Set<string>();
-  /** The valid successions that a member has signed or follows, and that this node does not follow. */
+  /**
+   * The proposals of a new owner: valid successions that a member has signed or accepted, and that this node has not
+   * accepted.
+   */
   readonly proposals: readonly SignedStatement<Succession>[];
   authority: Authority;
   readonly #discarded = new Set<string>();
@@ -94,7 +106,10 @@ export class V3State implements MembershipState {
     return (this.#restrictions.get(person.id) ?? []).filter(({ id }) => !this.#releases.has(id));
   }
 
-  /** The ranges of message numbers that restrictions cover for the device of a grant. */
+  /**
+   * The ranges of sequence numbers in which the grant's device wrote as a reader: one for each restriction of its
+   * person.
+   */
   coveredOf({ claimant, device }: GrantNode): readonly (readonly [after: number, upTo: number])[] {
     return (this.#restrictions.get(claimant.id) ?? []).map(({ id, statement }) => {
       const ends = this.#releases.get(id)?.map((release) => release.statement.last.get(device) ?? 0);
@@ -117,7 +132,10 @@ export class V3State implements MembershipState {
       .filter(({ statement }) => this.tree.targetsOf(statement).some(({ id }) => id === grant));
   }
 
-  /** Takes the admins and the invite policy from the live charters, or else from the succession. */
+  /**
+   * Takes the admins and the invite policy from the owner's charters of this reign that no other charter replaces, or
+   * else from the succession.
+   */
   #adopt(succession: Succession | undefined): void {
     const { tree, authority } = this;
     const charters = [...this.counted.values()].filter(
@@ -135,7 +153,8 @@ export class V3State implements MembershipState {
     const pins = kept.length === 0 ? [] : tree.pinnedBy([...this.counted.keys(), ...kept]);
     const voids = live.flatMap((charter) => charter.voids);
     this.#pin(pins, voids);
-    // The owner's devices may have signed charters concurrently. The stricter terms apply.
+    // The owner's devices may have signed charters concurrently. The stricter terms apply: only admins whom all
+    // charters list, and the narrower invite policy.
     const all = live.length > 0 ? live : succession === undefined ? [] : [succession];
     const admins = (all[0]?.admins ?? [])
       .filter((id) => all.every((one) => one.admins.includes(id)))
@@ -196,7 +215,10 @@ export class V3State implements MembershipState {
       for (const { id } of this.tree.targetsOf(statement)) append(this.#removals, id, signed);
   }
 
-  /** Unanswered grants come last, since a device shows under its first open grant and anybody can claim it. */
+  /**
+   * Lists the grants that count. Claims that the device has not confirmed with `agree` come last, since a device shows
+   * under its first grant that has not ended, and any member can claim it.
+   */
   #listGrants(): readonly EvaluatedGrant[] {
     const all = [...this.tree.people.values()].flat().filter((grant) => this.exists(grant));
     const isLast = ({ isUnanswered, statements }: GrantNode): boolean =>
@@ -213,7 +235,8 @@ export class V3State implements MembershipState {
 
   #listProposals(): readonly SignedStatement<Succession>[] {
     const { tree, counted, pinned, voids } = this;
-    // A handover stops counting if its author's device is removed concurrently. Members may have followed it by then.
+    // A handover stops counting if its author's device is removed concurrently. Members may have accepted it by then,
+    // so a succession that a profile names is a proposal, too.
     const backed = [...counted.values()].flatMap((one) => {
       const { id, statement } = one;
       const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;
@@ -226,7 +249,7 @@ export class V3State implements MembershipState {
   }
 
   #listStored(): ReadonlyMap<string, SignedStatement> {
-    // A proposal is valid only together with the statements that it pins, so a `forget` must not discard them.
+    // A proposal is valid only together with the statements in its `keeps`, so a `forget` must not discard them.
     for (const { id, statement } of this.proposals)
       for (const kept of [id, ...statement.keeps]) this.#discarded.delete(kept);
     const stored = new Map<string, SignedStatement>();

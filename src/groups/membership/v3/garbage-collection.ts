@@ -10,16 +10,22 @@ import type { GrantNode } from './grant-tree.ts';
 import { isForgettable, isRemoval } from './evaluation-turn.ts';
 
 /**
- * The most former members whose messages one device keeps valid. In a group of {@link MANY_GRANTS}, the lower limit
- * applies (our choice).
+ * The most former members whose messages one device keeps valid. In a group with {@link MANY_GRANTS} grants or more,
+ * {@link MIN_FORMER_AUTHORS} applies (our choice).
  */
 export const MAX_FORMER_AUTHORS = 128;
 const MIN_FORMER_AUTHORS = 16;
 const MANY_GRANTS = 1_024;
-/** A `forget` lists all that stays, so a device waits until it can drop this many statements (our choice). */
+/**
+ * The fewest statements that one `forget` drops (our choice). A `forget` lists every statement that stays, so dropping
+ * fewer would not pay.
+ */
 export const FORGET_BATCH = 32;
 
-/** The `keeps` of a new `forget` at this grant, if one is due. */
+/**
+ * The ids of the statements that a new `forget` under this grant must retain. `undefined` if there is too little to
+ * drop.
+ */
 export function keepsToForget(state: V3State, grant: GrantNode): readonly string[] | undefined {
   const { tree, counted, pinned } = state;
   const own = grant.statements.filter((one) => counted.has(one.id) && isForgettable(tree, one));
@@ -32,7 +38,8 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
     return found;
   };
   const adds = own.filter(({ statement }) => statement.type === 'add');
-  // Members refuse the open keys of a link once a user of it is removed, so they have to remember its users.
+  // Members refuse an invite link's unused keys once somebody who used the link is removed. So the link's users must
+  // not be forgotten while it has unused keys.
   const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
@@ -40,7 +47,8 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const authors = gone.filter((add) => below(add).some((one) => state.admits(one, 1)));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
-  // A reader could take back a `forget`, and so readmit a guest whom the restriction keeps.
+  // Retain the removals of people whose grants a restriction lists in `keeps`. Otherwise the reader who admitted them
+  // could undo its `forget`, and so readmit them.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
   );
@@ -52,12 +60,12 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   return dropped.size < FORGET_BATCH ? undefined : [...keeps];
 }
 
-/** The invite link whose key this grant is for, if any. */
+/** The id of the invite link, as a list of one, if this statement grants a link key. Otherwise empty. */
 function linksOf({ statement }: SignedStatement): readonly string[] {
   return 'link' in statement && isBytes(statement.link) ? [statement.link.join()] : [];
 }
 
-/** Whether a statement about another grant has no effect any more. */
+/** Whether a removal, a restriction or a release has no effect any more, so that a `forget` can drop it. */
 function isSpent(state: V3State, { id, statement }: SignedStatement): boolean {
   const { tree } = state;
   if (statement.type === 'remove') return statement.isRevocation !== true;

@@ -12,14 +12,17 @@ export class GrantNode {
   readonly device: PeerId;
   readonly add: SignedStatement<Add> | undefined;
   readonly parent: GrantNode | undefined;
-  /** The number of grants above this one. */
+  /** The number of ancestors of this grant. 0 for the creator's. */
   readonly depth: number;
   readonly isKey: boolean;
-  /** True if the signer claims the device, and the device has signed no `agree`. */
+  /**
+   * True if the grant's signer claims the device as another one of the same person, and the device has not confirmed
+   * that with an `agree` statement.
+   */
   readonly isUnanswered: boolean;
   readonly person: GrantNode;
   readonly claimant: GrantNode;
-  /** The authentic statements that were signed under this grant, the oldest first. */
+  /** The statements that this grant's device signed under this grant, the oldest first. */
   readonly statements: readonly SignedStatement[];
 
   /** @param named the statements that name this grant as their `place`, by any author */
@@ -35,7 +38,7 @@ export class GrantNode {
     this.claimant = isOwn ? parent!.claimant : this;
   }
 
-  /** The grant itself, its parent, and so on up to creation. */
+  /** The grant itself, its parent, and so on up to the creator's grant. */
   get line(): readonly GrantNode[] {
     const line: GrantNode[] = [this];
     for (const { parent } of line) if (parent !== undefined) line.push(parent);
@@ -46,9 +49,12 @@ export class GrantNode {
 export class GrantTree {
   /** All grants by id. A parent comes before its children. */
   readonly grants: ReadonlyMap<string, GrantNode>;
-  /** The authentic statements, by id. */
+  /** The statements whose author holds the grant that they name as their `place`, by id. All others are ignored. */
   readonly statements: ReadonlyMap<string, SignedStatement>;
-  /** The grants of each person: the first one, and then the others from the oldest `add` on. In the order of turns. */
+  /**
+   * The grants of each person: the first one, and then the others from the oldest `add` on. People are sorted by their
+   * depth in the tree and then by id, which is the order of evaluation for all but the owner and the admins.
+   */
   readonly people: ReadonlyMap<GrantNode, readonly GrantNode[]>;
   readonly #ofDevice: ReadonlyMap<PeerId, readonly GrantNode[]>;
   /** The link keys that were granted under each grant. */
@@ -72,7 +78,7 @@ export class GrantTree {
     this.people = groupBy(grants.sort(inTurnOrder), ({ person }) => person);
   }
 
-  /** The grant under which an authentic statement was signed. */
+  /** The grant under which a statement was signed. The statement must be one of {@link statements}. */
   placeOf({ statement }: SignedStatement): GrantNode {
     return this.grants.get(statement.place)!;
   }
@@ -81,13 +87,14 @@ export class GrantTree {
     return this.#ofDevice.get(device) ?? [];
   }
 
-  /** The grants that have this claimant, itself included. */
+  /** A person's first grant, and the grants of all devices that the person claims, confirmed by `agree` or not. */
   claimedBy(claimant: GrantNode): readonly GrantNode[] {
     return this.#claimed.get(claimant) ?? [];
   }
 
   /**
-   * The grants that a removal would end. Their link keys go with them, since the removed device knows the private half.
+   * The grants that a removal would end. The link keys granted under them end, too, since the removed device knows
+   * their private keys.
    */
   targetsOf({ ends, last }: Pick<Removal, 'ends' | 'last'>): readonly GrantNode[] {
     const named = this.grants.get(ends[0]!);
@@ -95,7 +102,10 @@ export class GrantTree {
     return [...new Set([...grants, ...grants.flatMap((grant) => this.#keys.get(grant) ?? [])])];
   }
 
-  /** The statements that a list of ids pins: those whose whole line of grants is in the list, too. */
+  /**
+   * The statements that a `keeps` list makes count ("pins"): each listed statement whose grant, and all ancestors of
+   * that grant, are listed, too.
+   */
   pinnedBy(ids: Iterable<string>): readonly SignedStatement[] {
     const listed = new Set(ids);
     const pinned = new Map<string, SignedStatement>();
@@ -106,7 +116,7 @@ export class GrantTree {
   }
 }
 
-/** Orders grants by id, with creation first. */
+/** Orders grants by id, with the creator's grant first. */
 export function byId(a: GrantNode, b: GrantNode): number {
   return a === b ? 0 : a.id === CREATION || (b.id !== CREATION && a.id < b.id) ? -1 : 1;
 }

@@ -1,4 +1,7 @@
-/** Decides which succession a device follows (docs/protocol/membership.md, "Following a succession"). Sans-I/O. */
+/**
+ * Decides which succession a device follows, and so whom it accepts as the owner (docs/protocol/membership.md,
+ * "Following a succession"). Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION } from '../statements.ts';
 import type { SignedStatement, Succession } from '../statements.ts';
@@ -6,7 +9,10 @@ import { pinsOf, V3State } from './evaluation.ts';
 import { isRemoval } from './evaluation-turn.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
-/** The reign that a device has recorded, or was admitted into. `undefined` if no grant names the device. */
+/**
+ * The reign in a device's newest profile, or else in the oldest `add` that admitted the device. `undefined` if no grant
+ * names the device.
+ */
 export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
   const hasLeft = (grant: GrantNode): boolean =>
     grant.statements.filter(isRemoval).some(({ statement }) => tree.targetsOf(statement).includes(grant));
@@ -22,7 +28,10 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
   return grants.length === 0 ? undefined : CREATION;
 }
 
-/** Evaluates the log in that reign, and then in each one to which the device moves without asking its user. */
+/**
+ * Evaluates the membership log in the given reign, and then in each reign to which the device moves without asking its
+ * user: after a handover, or after another device of the user accepted a proposal.
+ */
 export function evaluateFrom(tree: GrantTree, reign: string, device: PeerId): V3State {
   for (let state = new V3State(tree, reign), seen = new Set([reign]); ;) {
     const next = handoverIn(state) ?? siblingsChoiceIn(state, device);

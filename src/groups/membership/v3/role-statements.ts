@@ -56,12 +56,16 @@ export class RoleStatements {
    */
   *setRole(devices: readonly PeerId[], role: MemberRole, lastOf: LastOf): Iterable<object> {
     const people = this.#roles.peopleOf(devices).map(({ id }) => id);
-    // A reader who has taken over is the owner, and still restricted.
+    // Release before any other change, even for the owner: a reader who has taken the group over is the owner, and
+    // still restricted.
     if (role !== 'reader') yield* this.#roles.release(devices, lastOf);
     for (const statement of this.#setRole(people, role, lastOf)) yield bodyFor(statement);
   }
 
-  /** Holds ids, and not grants, since each merged statement replaces the evaluated state. */
+  /**
+   * Drafts the succession, charter or restrictions that give `people` a role. It takes grant ids, and not `GrantNode`s,
+   * since each merged statement rebuilds the grant tree.
+   */
   *#setRole(people: readonly string[], role: MemberRole, lastOf: LastOf): Iterable<Statement> {
     if (people.includes(this.#terms.owner.id)) return;
     const isAdmin = this.#admins.some((id) => people.includes(id));

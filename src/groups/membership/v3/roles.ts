@@ -74,7 +74,10 @@ export class V3Roles implements Roles {
     return new Map([...devices].map((device) => [device, rangesOf(device)]));
   }
 
-  /** The people who have these devices. An unanswered claim of a device counts only if it has no other grant. */
+  /**
+   * The people who have these devices. A claim that a device has not confirmed with `agree` counts only if the device
+   * has no other grant.
+   */
   peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
     const grants = devices.flatMap((device) => {
       const all = this.roster.grantsOf(device);
@@ -94,7 +97,7 @@ export class V3Roles implements Roles {
     this.roster.reign = id;
   }
 
-  /** The number of the last message of each device of these people. */
+  /** The sequence number of the last message of each device of these people. */
   positionsOf(people: readonly GrantNode[], lastOf: LastOf): Positions {
     const { tree } = this.#state;
     const grants = people.flatMap((person) => tree.claimedBy(person));

@@ -17,7 +17,7 @@ const encoder = new TextEncoder();
 
 const bytes = z.custom<Uint8Array>(isBytes);
 const bytes32 = bytes.check(z.refine(({ length }) => length === ID_BYTES));
-/** The id of a statement from before an upgrade has 16 bytes, which zeros fill up on the wire. */
+/** Decodes a statement id. One from before an upgrade to v3 has 16 bytes, and is padded with zeros on the wire. */
 const idIn = (read: Uint8Array): string => readHex(read, 0).replace(/^(.{32})0{32}$/, '$1');
 const id = z.pipe(bytes32, z.transform(idIn));
 const hex32 = z.pipe(
@@ -31,7 +31,8 @@ const grant = z.pipe(
 );
 const number = z.int().check(z.minimum(0));
 const ids = z.array(id);
-// The set of visible characters changes with Unicode, so it must not decide whether a statement counts.
+// The set of visible characters changes with Unicode, so it must not decide whether a statement counts. An invalid name
+// becomes `?`.
 const name = z.pipe(
   z.string().check(z.refine((text) => encoder.encode(text).length <= MAX_NAME_BYTES)),
   z.transform((text) => (isPersonName(text) ? text : '?')),
@@ -111,7 +112,7 @@ function statementIn(body: unknown, length: number): Statement | undefined {
   };
 }
 
-/** The fields that hold ids, grants or devices, alone or in lists. */
+/** The statement fields that hold ids, grants or devices, alone or in lists: hex in memory, and bytes on the wire. */
 const HEX_FIELDS = 'place device grant reign owner admins hash keeps voids replaces ends last forgot'.split(' ');
 
 /** The payload of a statement. The reverse of {@link decodeV3Statement}. */

@@ -41,9 +41,9 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   }
 
   /**
-   * Adds the statements that name the officers, without which the peer cannot judge a grant or a removal. If the
-   * succession that this device follows does not count at the peer, this device's profile makes it a proposal there.
-   * Otherwise the peer would never learn why it gets no data.
+   * Extends the proof for a non-member by the statements that name the owner and the admins, without which the peer
+   * cannot judge a grant or a removal. If the succession that this device follows does not count at the peer, this
+   * device's profile makes it a proposal there. Otherwise the peer would never learn why it gets no data.
    */
   override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
     const { termsProof, forgetProof, reign = CREATION } = this.roster;
@@ -52,7 +52,11 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     return new Map([...ahead.map(({ id, signed }) => [id, signed] as const), ...super.proofFor(peer)]);
   }
 
-  /** Leaves out a charter that fits no sealed box. The receiver gets that from a keeper's store, or from a member. */
+  /**
+   * Extends the proof of the current secrets by the statements that name the owner and the admins. A statement that
+   * fits no sealed box, such as a long charter, is left out: the receiver gets it from a keeper's store, or from a
+   * member.
+   */
   override get keyProof(): readonly Uint8Array[] {
     const terms = this.roster.termsProof.map(({ signed }) => signed);
     return [...terms.filter(({ length }) => length <= MAX_BOXED_STATEMENT_BYTES), ...super.keyProof];
@@ -103,7 +107,10 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     if (forget !== undefined) yield bodyFor(forget);
   }
 
-  /** Yields statements until there is no next one, or until one does not count: that one would repeat for ever. */
+  /**
+   * Yields statements until there is no next one, or until one does not count: `next` would draft that statement again
+   * for ever.
+   */
   *#each(next: () => Statement | undefined): Iterable<object> {
     for (let statement = next(); statement !== undefined; statement = next()) {
       yield bodyFor(statement);

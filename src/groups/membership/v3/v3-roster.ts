@@ -18,23 +18,29 @@ import type { GrantNode } from './grant-tree.ts';
 import { evaluateFrom, recordedReign } from './reigns.ts';
 import { kindOf, QUOTAS } from './evaluation-turn.ts';
 
-/** The most open grants in a group (our choice, as in v2). */
+/** A node admits nobody once the group has this many grants that have not ended (our choice, as in v2). */
 const MAX_OPEN = 256;
-/** A device confirms goodbyes only while it has more removals left than this: its user needs the rest. */
+/**
+ * The share of a device's removal quota that is reserved for its user. The device automatically confirms the goodbyes
+ * of others with removals only while it has more than this left.
+ */
 const RESERVED_REMOVALS: number = MAX_OPEN;
 /**
- * Higher counts of a person's other devices are ignored, or a thief could use up all counts and prevent its removal.
+ * The bound on the Lamport timestamps (`count`) that a device adopts from its person's other devices. Without it, a
+ * stolen device could sign the highest possible timestamp, and so prevent its own removal.
  */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
 /**
- * The most ids in a removal's `keeps`, beside the positions of 256 devices. Only a device that floods the log has more.
+ * The most ids in a removal's `keeps`, so that the statement also has room for the last sequence numbers of 256
+ * devices. Only a device that floods the membership log has more statements.
  */
 const MAX_KEPT = 3_500;
 
 export class V3Roster extends BaseRoster<V3State> {
   readonly #our: PeerId;
   /**
-   * The id of the succession that this device follows, which may not have arrived. `undefined` until it has a grant.
+   * The id of the succession that this device follows, which may not have arrived. `undefined` until this device has a
+   * grant.
    */
   reign: string | undefined;
 
@@ -43,19 +49,20 @@ export class V3Roster extends BaseRoster<V3State> {
     this.#our = our;
   }
 
-  /** The evaluated statements. */
+  /** The result of the latest evaluation of the membership log. */
   get result(): V3State {
     return this.state;
   }
 
   /**
-   * Evaluates the log anew with these statements.
+   * Evaluates the membership log anew with these statements.
    * @param lasting the stored statements that stay
    * @returns whether anything changed
    */
   merge(statements: readonly SignedStatement[], lasting: readonly SignedStatement[] = this.statements): boolean {
     const tree = new GrantTree(this.creator, [...lasting, ...statements]);
-    // The creator's reign is only the default, so a reign that the log records for this device takes precedence.
+    // The creator's reign is only the default, so a reign that the membership log records for this device takes
+    // precedence.
     const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
     const state = evaluateFrom(tree, wanted ?? CREATION, this.#our);
     const { reign } = state.authority.terms;
@@ -87,7 +94,7 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /** The `count` of the newest stored `forget` at each grant. */
+  /** The `count` of the newest stored `forget` signed under each grant, by grant id. */
   get #forgets(): ReadonlyMap<string, number> {
     const all = this.statements.filter(({ statement }) => statement.type === 'forget');
     return new Map(all.map(({ statement: { place, count } }) => [place, count]));
@@ -100,7 +107,10 @@ export class V3Roster extends BaseRoster<V3State> {
     return new Map(named.filter(([place, count]) => count > (known.get(place) ?? 0)).sort((a, b) => a[1] - b[1]));
   }
 
-  /** The open grants of a device: the highest role first, and unanswered claims last. */
+  /**
+   * A device's grants that have not ended: the highest role first, and claims that it has not confirmed with `agree`
+   * last.
+   */
   grantsOf(device: PeerId): readonly GrantNode[] {
     const { state } = this;
     const rankOf = (grant: GrantNode): number =>
@@ -117,8 +127,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * The `place` and `count` of a new statement. The count exceeds those of the device and its person, since a `forget`
-   * and the quotas compare them.
+   * The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. The timestamp exceeds those of
+   * the device and its person, since a `forget` and the quotas go by age.
    */
   override origin(by: PeerId, place: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
     const { tree } = this.state;
@@ -143,7 +153,8 @@ export class V3Roster extends BaseRoster<V3State> {
   mayAdd(by: PeerId, isOwn: boolean = false): boolean {
     const { grants } = this.state;
     const hasRoom = grants.length < MAX_GRANTS / 2 && grants.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
-    // Backups hold claims that nobody has seen, and they need room, too.
+    // A device claims only half as many own devices as the limits allow: backups hold grants that nobody has seen yet,
+    // and these need room, too.
     const [grant] = this.grantsOf(by);
     const claims = grant === undefined ? 0 : this.state.tree.claimedBy(grant.claimant).length;
     const hasQuota = isOwn
@@ -175,8 +186,9 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Drafts the next statement that removes these devices. If they are all that a person has, it expels the person.
-   * @param devices each with the number of its last message that counts. The author's own comes last
+   * Drafts the next statement that removes these devices. If they are all of a person's devices, it is one `expel`
+   * statement for the whole person.
+   * @param devices each with the number of its last message that counts. The author's own device comes last
    * @param unseen ids of grants for backups that go on working
    */
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
@@ -218,8 +230,8 @@ export class V3Roster extends BaseRoster<V3State> {
     const seen = withKeys.flatMap(({ statements }) =>
       statements.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
     );
-    // A confirmation keeps what the goodbye keeps and has not arrived: grants of backups, and statements that a sealed
-    // box overtook.
+    // A removal that confirms a goodbye also keeps the statements that the goodbye keeps and that have not arrived
+    // here: grants of backups, and statements that the goodbye overtook in a sealed box.
     const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
     const others = grants.filter(({ add, device }) => device === from.device && add !== from.id);
@@ -241,7 +253,10 @@ export class V3Roster extends BaseRoster<V3State> {
     return { type: 'remove', ...this.origin(by), ends: [grant], keeps: [], upTo: 0, isRevocation: true };
   }
 
-  /** The next removal by which this device makes a goodbye final, which its author could otherwise replace. */
+  /**
+   * Drafts the next removal by which this device confirms another device's goodbye. Until then, the device that left
+   * could replace or undo its goodbye.
+   */
   nextConfirmation(by: PeerId): Removal | undefined {
     const { tree, grants, authority } = this.state;
     const [our] = this.grantsOf(by);
@@ -263,7 +278,7 @@ export class V3Roster extends BaseRoster<V3State> {
     return undefined;
   }
 
-  /** The next removal that was undone, and that this device can sign again. */
+  /** Drafts again the next removal that a concurrent change has undone, and for which `by` has the authority. */
   nextRepetition(by: PeerId): Removal | undefined {
     const { tree } = this.state;
     for (const [{ add, device }, { statement }] of this.access.undone) {
@@ -292,20 +307,22 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Drafts a `secret` that replaces all others, also those that this device lacks. So withholding one stalls nobody.
+   * Drafts a `secret` statement that replaces all others, also those whose epoch secret this device lacks. So a member
+   * who withholds a secret stalls nobody.
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const place = this.signingGrantOf(by);
     const out = this.access.outFor(place);
-    // As with `out`, a false announcement ends with the first secret of one of its victims.
+    // Do not repeat the announcement of a missing `forget` at this device's grant or its ancestors. As with `out`, a
+    // false announcement then ends when one of its victims rotates the group key.
     const above = new Set(lineOf(place).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
     return { type: 'secret', ...this.origin(by), hash, replaces, out, ...(forgot.size > 0 && { forgot }) };
   }
 
-  /** The statements that prove who the officers are, each preceded by its dependencies. */
+  /** The statements that prove who the owner and the admins are, each preceded by its dependencies. */
   get termsProof(): readonly SignedStatement[] {
     const { pinned, authority } = this.state;
     const successions = this.counted('succession').filter(({ id }) => pinned.has(id));
@@ -316,7 +333,10 @@ export class V3Roster extends BaseRoster<V3State> {
     return this.withDependencies([...owners, ...successions, ...charters]);
   }
 
-  /** Each counting `forget`, preceded by its dependencies. It tells a forgotten device that it is out. */
+  /**
+   * Each counting `forget`, preceded by its dependencies. They tell a device whose grant was garbage-collected that it
+   * is no member.
+   */
   get forgetProof(): readonly SignedStatement[] {
     return this.withDependencies(this.counted('forget'));
   }
