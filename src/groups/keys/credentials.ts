@@ -20,7 +20,10 @@ export interface GroupCredentials {
   readonly purpose?: string | undefined;
 }
 
-/** The newest version of the group protocol that release 9ff840f speaks. It takes every higher number for this one. */
+/**
+ * The newest version of the group protocol that release 9ff840f speaks. That release mistakes every higher version for
+ * v2.
+ */
 export const PROTOCOL_V2 = 2;
 /** The newest group protocol version that this node speaks. */
 export const NEWEST_PROTOCOL = 3;
@@ -39,7 +42,10 @@ export function versionOf({ rules = 1 }: Pick<GroupCredentials, 'rules'>): numbe
   return rules;
 }
 
-/** Whether a node can run the group. @param newest the newest version that it speaks. `NaN` speaks none */
+/**
+ * Whether a node supports the group's protocol version.
+ * @param newest the newest version that the node speaks. `NaN` speaks none
+ */
 export function isSpoken(group: Pick<GroupCredentials, 'rules'>, newest: number = NEWEST_PROTOCOL): boolean {
   return versionOf(group) <= newest;
 }
@@ -68,7 +74,8 @@ export function tagOf(rules: number, use: string): Uint8Array {
 }
 
 /**
- * The domain separation tag of sealed boxes. A device keeps its key in an upgrade, and v2 must not open those of v3.
+ * The domain separation tag of sealed boxes. It differs in v3, since a device keeps its X25519 key in an upgrade, and
+ * the v2 group must not open the boxes of the v3 group.
  */
 export function sealedBoxTagOf(rules: number): Uint8Array {
   return rules < 3 ? encoder.encode('hearsay/1 letter\0') : tagOf(rules, 'letter');

@@ -27,13 +27,16 @@ export const AUTHOR_BYTES = 32;
 /** Bytes of the hash that links a message of group protocol v1 or v2 to the one before. */
 export const LINK_BYTES = 16;
 export const BODY_AT: number = AUTHOR_BYTES + 64;
-/** The CBOR heads of byte strings with a length of one byte and of two. A v3 header is one, other bodies are not. */
+/**
+ * The first bytes of CBOR byte strings whose length takes one byte, and two. They identify a v3 message: its header is
+ * a byte string, and no other signed body is.
+ */
 const SHORT_HEADER = 0x58;
 const LONG_HEADER = 0x59;
 const KEY_ID_BYTES = 8;
 const NONCE_BYTES = 12;
 const CIPHERTEXT_AT: number = KEY_ID_BYTES + NONCE_BYTES;
-/** Bytes of the group secret, and of each epoch secret. */
+/** Bytes of the permanent secret in a group's credentials, and of each epoch secret. */
 export const SECRET_BYTES = 32;
 /** The most group keys that a keyring retains. Messages that were in flight during a rotation need an earlier one. */
 const MAX_KEYS = 16;
@@ -68,7 +71,10 @@ export function isDetached(signed: Uint8Array): boolean {
   return signed[BODY_AT] === SHORT_HEADER || signed[BODY_AT] === LONG_HEADER;
 }
 
-/** The part of a message that its signature and its hash cover. Erasing the content leaves it as it is. */
+/**
+ * The part of a message that its signature and its hash cover. That is the header in the v3 format, which erasing the
+ * content does not change, and the whole message in earlier formats.
+ */
 export function headerOf(signed: Uint8Array): Uint8Array {
   if (!isDetached(signed)) return signed;
   const first = signed[BODY_AT + 1] ?? 0;
@@ -82,8 +88,8 @@ export function hashOfMessage(signed: Uint8Array): string {
 }
 
 /**
- * The first 32 digits of a message's hash, for summaries. A collision only keeps the author's own entries from
- * spreading.
+ * The first 32 digits of a message's hash, for anti-entropy summaries. A collision only keeps the author's own entries
+ * from spreading.
  */
 export function shortHashOfMessage(signed: Uint8Array): string {
   return shortHash(headerOf(signed));
@@ -154,7 +160,7 @@ export class Keyring {
   /** The epoch secrets, by each hash by which a statement may name them. */
   readonly #secrets = new Map<string, Uint8Array>();
   readonly #keys = new Map<string, Key>();
-  /** The key for anti-entropy. It never rotates, so that a newcomer can use it. */
+  /** The key that encrypts anti-entropy messages. It never rotates, so that a newcomer can use it. */
   readonly #syncKey: Key;
   #current: Key | undefined;
 
@@ -175,7 +181,10 @@ export class Keyring {
     return primitives().sha256Hex(secret).slice(0, secretDigitsOf(this.#version));
   }
 
-  /** Both names of a secret: {@link hashOf}, and the short hash that statements from before an upgrade to v3 use. */
+  /**
+   * Both hashes by which statements may name an epoch secret: {@link hashOf}, and the short hash that statements from
+   * before an upgrade to v3 use.
+   */
   namesOf(secret: Uint8Array): readonly string[] {
     const hash = this.hashOf(secret);
     return [hash, hash.slice(0, 2 * LINK_BYTES)];
@@ -236,7 +245,7 @@ export class Keyring {
 
   /**
    * Encrypts content into an envelope.
-   * @returns `undefined` if that needs the group key, and this device lacks it
+   * @returns `undefined` if this `use` needs the group key, and this device lacks it
    */
   seal(use: EnvelopeUse, content: Uint8Array): Uint8Array | undefined {
     const key = use === 'sync' ? this.#syncKey : this.#current;

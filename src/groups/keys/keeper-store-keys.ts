@@ -16,7 +16,8 @@ const USE: Uint8Array = encoder.encode('keeper');
 
 /**
  * Derives the id and the chain keys of a store.
- * @param secret the current group key, which no removed member has, or the sync key for a store at a member
+ * @param secret the current group key, which no removed member has, or the group's permanent anti-entropy key for a
+ *   store at a member
  */
 export function storeKeysAt(keeper: PeerId, secret: Uint8Array): KeeperStoreKeys {
   const key = keyFor('shelf', secret, keeper);

@@ -2,9 +2,9 @@
  * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2 and v3;
  * docs/protocol/keys.md).
  *
- * A key can arrive ahead of the removal that caused it, in a sealed box from a keeper. So each `secret` statement lists
- * the grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member, so nodes that
- * ignore `out` agree with this one about the members.
+ * A new epoch secret can arrive ahead of the removal that caused it, in a sealed box from a keeper. So each `secret`
+ * statement lists the grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member,
+ * so nodes that ignore `out` agree with this one about the members.
  */
 import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -13,7 +13,10 @@ import type { MembershipState, EvaluatedGrant } from '../membership/membership-s
 import { CREATION } from '../membership/statements.ts';
 import type { NewSecret, Removal, SignedStatement } from '../membership/statements.ts';
 
-/** Bytes of a grant's id that `out` holds. A member who wants to match another grant needs 2^64 signatures. */
+/**
+ * Bytes of a grant's id that `out` holds. This prefix is the grant's "tag". Forging a grant with the tag of another
+ * takes about 2^64 signatures.
+ */
 const TAG_BYTES = 8;
 
 export interface Secrets {
@@ -23,51 +26,61 @@ export interface Secrets {
   readonly current: readonly SignedStatement<NewSecret>[];
 }
 
-/** The rules that differ between the versions of the group protocol. */
+/** The rules for access to the group key that differ between the versions of the group protocol. */
 export interface KeyRules {
   /** The stored removals of a grant by people with authority over it, whether they count or not. */
   removalsOf(grant: string): readonly SignedStatement<Removal>[];
   /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
   isOverruled?(grant: string): boolean;
   /**
-   * Whether a follower of another owner made a current secret. An overruled removal may count in that reign, so the two
-   * sides would undo each other's rotations.
+   * Whether a current epoch secret came from a device that accepts another owner than this one does. An overruled
+   * removal may count in that reign, so the two sides would undo each other's rotations.
    */
   hasForeignSecret?(): boolean;
-  /** Whether the author of a current secret may have known that this grant is gone, although no removal says so. */
+  /**
+   * Whether the author of a current secret may have known that this grant is gone, although no removal says so: the
+   * secret names a `forget` that has not arrived.
+   */
   isWithheld?(grant: EvaluatedGrant): boolean;
-  /** Ids of grants that do not count, although their devices may have been welcomed. */
+  /** Ids of grants that do not count, although their devices may have received the group's credentials and secrets. */
   readonly refused?: readonly string[];
 }
 
 export class KeyAccess {
   /**
-   * Open grants that a removal should have ended, each with that removal. Either the removal stopped counting because
-   * its author was removed in turn, or a node signed the grant automatically before it had received the removal.
+   * Grants that are in force although a removal should have ended them, each with that removal. Either the removal
+   * stopped counting because its author was removed in turn, or a node signed the grant automatically before it had
+   * received the removal.
    */
   readonly undone: ReadonlyMap<EvaluatedGrant, SignedStatement<Removal>>;
   /**
    * Devices that would be out if the undone removals counted: their targets, and those whom these admitted afterwards.
    */
   readonly suspended: readonly PeerId[];
-  /** Open grants that the current key excludes, although their removal, which may keep nothing, has not arrived. */
+  /**
+   * Grants that a current `secret` statement lists as ended, although their removal has not arrived. That removal may
+   * also invalidate every admission signed under them.
+   */
   readonly #announced: ReadonlySet<EvaluatedGrant>;
-  /** The announced grants whose removal may never count, since it was overruled. The next key includes them again. */
+  /**
+   * The grants of `#announced` whose removal may never count, since its author lacks the role for it. The next group
+   * key includes their devices again.
+   */
   readonly #overruled: readonly EvaluatedGrant[];
   readonly #places: readonly EvaluatedGrant[];
   /**
-   * Tags of `add` statements that do not count, such as those of a reused link key. Their devices may have got a
-   * welcome.
+   * Id suffixes (see `voidTagOf`) of `add` statements that do not count, such as those of a reused link key. Their
+   * devices may have received the group key, so the next one must exclude them.
    */
   readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
   /**
-   * True if a device that is out may have every secret of the current key, or if the key excludes a device that is
-   * back.
+   * True if the group key must rotate: a former member may have every current epoch secret, or the current key excludes
+   * a device that is a member again.
    */
   readonly isStale: boolean;
 
-  /** @param witnessed ids of grants that this device has seen ended */
+  /** @param witnessed ids of grants that were ended in this or an earlier evaluation on this device */
   constructor(rules: KeyRules, state: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
     const { grants } = state;
     const open = grants.filter(({ ends }) => ends.length === 0);
@@ -75,7 +88,8 @@ export class KeyAccess {
     const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
-    // A removed member can sign removals at will. They matter only if this device or a key's author saw them count.
+    // A removed member can sign removals at will. They matter only if this device or the author of a `secret` statement
+    // saw them count.
     const doubtful = open.filter((grant) => named.has(tagOf(grant)) || witnessed.has(grant.add));
     const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
@@ -103,14 +117,14 @@ export class KeyAccess {
     this.isStale = isAnyoneBack || [...out, ...this.#voided].some((tag) => !excluded.has(tag));
   }
 
-  /** Whether that device may get keys, messages and shared data. */
+  /** Whether the device may get epoch secrets, messages and shared data. */
   mayRead(device: PeerId): boolean {
     return this.#readers.has(device);
   }
 
   /**
-   * The `out` field of a new secret. A false announcement cannot last: its victim gets no key, makes one, and leaves
-   * its own grants out.
+   * The `out` field of a new `secret` statement, which lists the grants that the new group key excludes. A false entry
+   * cannot last: its victim gets no key, rotates, and omits its own grant and that grant's ancestors from `out`.
    * @param by the grant of the secret's author
    */
   outFor(by: EvaluatedGrant | undefined): Uint8Array | undefined {
@@ -122,12 +136,15 @@ export class KeyAccess {
     return out.length === 0 ? undefined : bytes;
   }
 
-  /** The grants that a new key must exclude. A link key never had a secret, so its end needs no rotation. */
+  /** The grants that a new group key must exclude. A link key never had a secret, so its end needs no rotation. */
   get #ended(): readonly EvaluatedGrant[] {
     return this.#places.filter((grant) => !isLinkKey(grant) && (grant.ends.length > 0 || this.undone.has(grant)));
   }
 
-  /** Whether a grant is undone itself, or descends from an undone grant whose removal does not keep it. */
+  /**
+   * Whether a grant would be invalid if the {@link undone} removals counted: one of them targets it, or targets an
+   * ancestor without keeping the admission that leads to it.
+   */
   #isUndone(grant: EvaluatedGrant): boolean {
     return (
       this.undone.has(grant) ||
@@ -152,7 +169,10 @@ export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
   return isKey && home === undefined;
 }
 
-/** The tag of an `add` that does not count: the last bytes of its id. They announce no removal, as it may yet count. */
+/**
+ * The entry in a secret's `out` field for an `add` that does not count: the last bytes of its id. The first bytes would
+ * announce a removal, and the `add` may yet count.
+ */
 function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);
 }

@@ -1,7 +1,7 @@
 /**
  * Key distribution through the mailboxes of keepers (docs/protocol/letters.md). A device that lacks an epoch secret
- * follows another encrypted store than the others, so sealed boxes are its only way back. Three rules bring all devices
- * to one store again, after any absence:
+ * derives another keeper store than the other members use, so sealed boxes are its only way back. Three rules bring all
+ * devices to one store again, after any absence:
  *
  *   - The author of a secret sends it to every device.
  *   - A device that may have missed a box asks every device for the secrets.
@@ -19,12 +19,15 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { authorOf, SECRET_BYTES, shortHash } from './group-crypto.ts';
 import type { Keyring } from './group-crypto.ts';
 
-/** The sealed boxes of one rotation, request, answer or goodbye. `at` lists the keepers that they were posted to. */
+/**
+ * The sealed boxes of one key rotation, one request for epoch secrets, one answer to such a request, or one goodbye.
+ * `at` lists the keepers that they were posted to.
+ */
 interface OutboxEntry {
   readonly atMs: number;
   /** The plaintext of each box. It is encrypted when it is posted, for the devices that are in the group then. */
   readonly parts?: readonly Uint8Array[];
-  /** The only receiver of an answer. Absent if all devices get the boxes. */
+  /** The only receiver, if the entry answers a request for epoch secrets. Absent if all devices get the boxes. */
   readonly to?: PeerId;
   /** Boxes that are encrypted already, which release 9ff840f saved in place of `parts`. */
   readonly letters?: readonly (readonly [to: PeerId, sealed: Uint8Array])[];
@@ -42,52 +45,74 @@ export interface KeyDistributionPort {
   now(): number;
   save(key: string, value: unknown): void;
   post(keeper: PeerId, post: Post): void;
-  /** Called if a statement fits no sealed box, so that nothing was sent. */
+  /** Called if a statement is too large for a sealed box, so that nothing was sent. */
   tooLarge(): void;
 }
 
-/** The keepers that answer now. */
+/** The keepers that are reachable now, and the status of the group's store at them. */
 export interface ReachableKeepers {
   /** The keepers that have the group's current store. */
   readonly keeping: readonly PeerId[];
-  /** All keepers that answer, including those that have nothing in the current store yet. */
+  /** All reachable keepers, including those that have nothing in the current store yet. */
   readonly answering: readonly PeerId[];
-  /** Whether a member has closed the current store, which it does when it has a newer secret. */
+  /**
+   * Whether a member has closed the keeper store of this device's group key, which shows that the member has a newer
+   * epoch secret.
+   */
   readonly isClosed: boolean;
 }
 
-/** The keys under which a device saves its outbox, and the time at which a keeper last answered. */
+/** The storage keys under which a device saves its outbox, and the time at which a keeper last answered. */
 const OUTBOX_KEY = 'keeper-mail';
 const LAST_ANSWER_KEY = 'keeper-heard';
 /** The most outbox entries that go to all devices: more than arise in a month (our choice). */
 const MAX_BROADCASTS = 8;
-/** The most answers in the outbox, one for each device (our choice). A device whose answer was dropped asks again. */
+/**
+ * The most answers to requests for epoch secrets in the outbox, one for each device (our choice). A device whose answer
+ * was dropped asks again.
+ */
 const MAX_ANSWERS = 32;
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** How long keepers of release 9ff840f retain a sealed box, in ms. */
 const MAILBOX_TTL_MS: number = 30 * DAY_MS;
-/** How long a box may lag behind the notice that its sender closed the store, in ms (our choice: within a tick). */
+/**
+ * How long a device waits for a sealed box with the new secret after it learns that the keeper store was closed, before
+ * it asks for the secrets, in ms (our choice: within one tick of the group's timer).
+ */
 const CLOSED_MS = 4_000;
 /** The first back-off before posting again to a keeper that refuses, in ms. It doubles, up to a day. */
 const FIRST_BACKOFF_MS = 5_000;
 /**
- * Ends each box that another one continues. It has the length of a secret, so no receiver takes the box for a request.
+ * The marker at the end of each sealed box whose content continues in another box. It has the length of an epoch
+ * secret, so no receiver takes the box for a request, which has no secrets.
  */
 const CONTINUED = new Uint8Array(SECRET_BYTES);
 /** The most bytes that CBOR adds to a list of byte strings, and to each of its items. */
 const HEAD_BYTES = 3;
-/** The most bytes of removals that go with a secret (our choice: some twenty removals, in three boxes). */
+/**
+ * The most bytes of removal statements that are sent along with a new epoch secret (our choice: some twenty removals,
+ * in three boxes).
+ */
 const MAX_REMOVALS_BYTES = 12_000;
 
 export class KeyDistribution {
   readonly #port: KeyDistributionPort;
   #outbox: readonly OutboxEntry[];
   #lastAnswerMs: number;
-  /** The group's last store at each keeper, and whether this run has seen that it exists. */
+  /**
+   * The group's last store at each keeper, and whether the keeper has shown since this group opened that the store
+   * exists.
+   */
   readonly #stores = new Map<PeerId, { readonly id: string; readonly isSeen: boolean }>();
-  /** When to ask for the secrets because the current store is closed. `Infinity` once this device has asked. */
+  /**
+   * When to ask for the epoch secrets because a member has closed the current keeper store, in ms since 1970.
+   * `Infinity` once this device has asked.
+   */
   #askMs: number | undefined;
-  /** The devices that got this set of secrets unasked. Two devices that disagree would otherwise answer for ever. */
+  /**
+   * The devices that were sent the current set of epoch secrets without asking for it. Each gets it only once, or two
+   * devices with different secrets would answer each other for ever.
+   */
   #answered = { secrets: '', devices: new Set<PeerId>() };
   readonly #backoffs = new Map<PeerId, { readonly refusals: number; readonly sinceMs: number }>();
 
@@ -113,7 +138,7 @@ export class KeyDistribution {
   }
 
   /**
-   * Queues the epoch secrets, with the statements that name them.
+   * Queues sealed boxes with the current epoch secrets, and with the statements that name them.
    * @param to by default, every device that has access
    */
   writeSecrets(to?: PeerId): void {
@@ -124,11 +149,15 @@ export class KeyDistribution {
     this.#write([...new Set(statements)], secrets, to);
   }
 
-  /** Queues the removals by which this device has left. An encrypted store can expire, and a sealed box does not. */
+  /**
+   * Queues sealed boxes with this device's goodbye. The group's store at a keeper can expire, and a sealed box does
+   * not.
+   */
   writeGoodbye(): void {
     const { our, members } = this.#port;
     const ours = members.removalProofs.filter((proof) => authorOf(proof.at(-1)!) === our);
-    // An owner's handover goes along. The goodbye comes last, since the last statement names the sender.
+    // In a group with roles, `keyProof` also carries the handover of an owner who leaves. The goodbye comes last, since
+    // the last statement names the sender.
     this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
   }
 
@@ -138,7 +167,8 @@ export class KeyDistribution {
   }
 
   /**
-   * Queues the secrets for the sender of a box, if it asks for them or lacks one. Call it once the content is merged.
+   * Queues the epoch secrets for the sender of a sealed box, if the box asks for them or lacks one. Call it once the
+   * box's content is merged.
    */
   answer(content: readonly Uint8Array[]): void {
     const { ring, members } = this.#port;
@@ -156,7 +186,10 @@ export class KeyDistribution {
     this.writeSecrets(writer);
   }
 
-  /** Posts the outbox to a keeper again, after it refused a box, disconnected before it got one, or lost its data. */
+  /**
+   * Marks the outbox to be posted to a keeper again, with back-off, after the keeper refused a box, disconnected before
+   * it got one, or lost its data.
+   */
   postFailed(keeper: PeerId): void {
     if (!this.#outbox.some(({ at }) => at.includes(keeper))) return;
     const nowMs = this.#port.now();
@@ -166,7 +199,7 @@ export class KeyDistribution {
     this.#save(this.#outbox.map((entry) => ({ ...entry, at: entry.at.filter((one) => one !== keeper) })));
   }
 
-  /** Asks for the secrets if a box may have been lost, and posts the boxes that the keepers lack. */
+  /** Asks for the epoch secrets if a sealed box may have been lost, and posts the boxes that the keepers lack. */
   flush({ keeping, answering, isClosed }: ReachableKeepers): void {
     if (answering.length === 0) return;
     const nowMs = this.#port.now();
@@ -191,13 +224,15 @@ export class KeyDistribution {
     if (parts === undefined) return this.#port.tooLarge();
     const nowMs = this.#port.now();
     const isRecent = ({ atMs }: OutboxEntry): boolean => atMs + MAILBOX_TTL_MS > nowMs;
-    // Until a member begins the new store, a previous one is all that the keeper knows of the group.
+    // Record the previous store at each keeper, since a post must name an existing store: until a member writes under
+    // the new group key, the keeper knows the group by no other.
     const stores = new Map(this.#outbox.filter(isRecent).flatMap((entry) => entry.shelves ?? []));
     for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !stores.has(keeper)) stores.set(keeper, id);
     const isReplaced = (entry: OutboxEntry): boolean =>
       to === undefined ? secrets.length > 0 && (entry.to !== undefined || !isRecent(entry)) : entry.to === to;
     const next: OutboxEntry = { atMs: nowMs, parts, ...(to !== undefined && { to }), at: [], shelves: [...stores] };
-    // A request has the same content each time, and its repetitions must not push the secrets out of the outbox.
+    // A request for secrets has the same content each time, and its repetitions must not push the secrets out of the
+    // outbox.
     const isSame = (entry: OutboxEntry): boolean => entry.to === to && hashOf(entry.parts ?? []) === hashOf(parts);
     const all = [...this.#outbox.filter((entry) => !isReplaced(entry) && !isSame(entry)), next];
     const kept = new Set([
@@ -267,8 +302,8 @@ function fits(content: readonly Uint8Array[]): boolean {
 }
 
 /**
- * The newest removals, each with the statements that it depends on. A receiver that runs release 9ff840f would
- * otherwise hand the new secret to a removed member.
+ * Selects the newest removals to send along with an epoch secret, each with the statements that it depends on. A
+ * receiver that runs release 9ff840f would otherwise hand the new secret to a removed member.
  */
 function newestOf(removals: MembershipLog['removalProofs']): readonly Uint8Array[] {
   const found = new Set<Uint8Array>();

@@ -2,8 +2,8 @@
  * Schedules periodic key rotation: a month after the last one, or sooner if an epoch secret is lost
  * (docs/protocol/keys.md, "Rotation"). So a leaked secret is of use for about a month at most.
  *
- * The month is measured by this device's clock. Only the statement counts, so a wrong clock causes at most one rotation
- * too many. Sans-I/O.
+ * The month is measured by this device's clock. Other members go by the `secret` statement alone, so a wrong clock
+ * causes at most one rotation too many. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { mix32 } from '../../base/random.ts';

@@ -11,7 +11,7 @@ import { primitives } from '../../base/crypto/index.ts';
 export const BOX_KEY_BYTES = 32;
 /** Bytes that a sealed box adds to its content: the ephemeral key and the Poly1305 tag. */
 export const BOX_OVERHEAD_BYTES: number = BOX_KEY_BYTES + 16;
-/** Each box has a key of its own, so all can have the same nonce. */
+/** Each sealed box is encrypted under a key of its own, so all boxes can use this all-zero nonce. */
 const NONCE = new Uint8Array(12);
 
 export function boxPublicKeyOf(secret: Uint8Array): Uint8Array {
