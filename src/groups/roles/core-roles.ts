@@ -12,7 +12,10 @@ import { VoidFilter } from './void-filter.ts';
 import { VoidQuota } from './void-quota.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
-/** The parts of the core that roles need. `protocol.ts` loads this file, so it cannot import their types. */
+/**
+ * The components of a group's core that roles need. `protocol.ts` imports this file, so importing the core's own types
+ * here would make a cycle.
+ */
 export interface CoreRolesPort {
   readonly our: PeerId;
   readonly members: MembershipLog;
@@ -28,7 +31,7 @@ export class CoreRoles {
   readonly voids: VoidFilter;
   readonly port: CoreRolesPort;
   readonly #roles: Roles;
-  /** The roles as of the end of the last event. */
+  /** The members and proposals as of the core's last event, with which {@link review} compares the current ones. */
   #state: RoleState;
   #lastOwner: PeerId | undefined;
 
@@ -49,7 +52,8 @@ export class CoreRoles {
     const { event, members, membership } = this.port;
     const before = this.#state;
     if (before.grants === members.grants) return;
-    // Records a handover at once: after a restart, a rival that came meanwhile must not take its place.
+    // Record a new owner in this device's profile at once. Otherwise, after a restart, a conflicting handover that
+    // arrived meanwhile could take the place of this one.
     if (membership.isIn && this.#owner !== this.#lastOwner) membership.introduce();
     if (membership.isIn) this.releaseOfficer();
     [this.#state, this.#lastOwner] = [stateOf(members), this.#owner];
@@ -57,7 +61,11 @@ export class CoreRoles {
       for (const one of eventsBetween(before, this.#state)) event.notify({ type: 'event', event: one });
   }
 
-  /** Refuses the current event if members would hide this message. @param said `undefined` for an ephemeral one */
+  /**
+   * Refuses the core's current event, and returns true, if members would hide this message because its author is a
+   * reader.
+   * @param said `undefined` for an ephemeral message
+   */
   refusesToWrite(said?: MessageFields): boolean {
     const { our, members, author } = this.port;
     const voids = voidRangesOf(members);
@@ -72,7 +80,8 @@ export class CoreRoles {
   }
 
   /**
-   * Ends a restriction of the local user as an officer: one that a promotion had not seen, or that a takeover has kept.
+   * Ends a restriction of the local user if that user is the owner or an admin. Such a restriction remains if it was
+   * concurrent with the promotion, or if a reader took the group over.
    */
   releaseOfficer(): void {
     const { our, members, log } = this.port;
@@ -90,8 +99,8 @@ export class CoreRoles {
   }
 
   /**
-   * Refuses the current event if there is a reason.
-   * @returns whether there is none
+   * Refuses the core's current event, if `refusal` names a reason.
+   * @returns true if nothing was refused
    */
   expect(refusal: string | undefined): boolean {
     if (refusal !== undefined) this.port.event.refuse(refusal);

@@ -7,7 +7,7 @@ import type { Group, GroupEvent, Inviters } from '../group.ts';
 import type { CoreRoles } from './core-roles.ts';
 import { RoleChanges } from './role-changes.ts';
 
-/** The part of a group's handle that these calls need. */
+/** The methods and fields of a group's handle that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
   departures(): Promise<{ unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> }>;
   command(run: (core: { readonly roles: CoreRoles | undefined }) => void): Promise<void>;
@@ -58,8 +58,8 @@ export class RoleCalls {
   }
 
   /**
-   * Catches up first: when somebody loses a right, only those of their invites and removals stay that this device has
-   * seen.
+   * Catches up with online members before a change of roles: when somebody loses a right, only those of their invites
+   * and removals stay that this device has seen.
    */
   async #catchUp(devices: readonly PeerId[] = []): Promise<void> {
     await (await this.#group.departures()).unheard(devices, true);

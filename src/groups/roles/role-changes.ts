@@ -13,7 +13,9 @@ import type { CoreRoles } from './core-roles.ts';
 import { openProposalsOf } from './proposals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
-/** The errors for refusals that only a change of roles can meet. */
+/**
+ * The error code and message for each refusal that only a change of roles can meet. `$` stands for the group's name.
+ */
 export const CHANGE_REFUSALS: Refusals = {
   'owner-only': [
     'HEARSAY_REFUSED',
@@ -93,7 +95,7 @@ export class RoleChanges {
     this.#expectEffect(this.#person(id)?.role === 'owner');
   }
 
-  /** Refuses the current event unless the local user can leave the group to that person. */
+  /** Refuses the current event unless the local user can make that person the owner when leaving. */
   expectSuccessor(id: PeerId): void {
     if (this.expectToSet(id, 'owner'))
       this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);

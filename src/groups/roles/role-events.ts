@@ -5,7 +5,7 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { openProposalsOf } from './proposals.ts';
 import type { OpenProposal } from './proposals.ts';
 
-/** The part of a membership log that the events depend on. */
+/** A snapshot of the fields of a membership log from which the app's events about roles are derived. */
 export interface RoleState extends Pick<MembershipLog, 'members' | 'grants' | 'suspended'> {
   readonly proposals: readonly OpenProposal[];
 }
@@ -36,7 +36,10 @@ function eventsOf({ person, by, isRival }: OpenProposal): readonly GroupEvent[] 
   return isRival ? [{ name: 'two-faced', person: by, reason }, proposal] : [proposal];
 }
 
-/** People with a device that is in again by a grant that had ended. `group-members.ts` reports the suspended ones. */
+/**
+ * People with a device that is a member again because its removal stopped counting. Devices whose removal is about to
+ * be repeated ("suspended") are left out: `group-members.ts` reports those.
+ */
 function returned(before: RoleState, now: RoleState): readonly PeerId[] {
   const ended = new Set(before.grants.flatMap(({ id, isOpen }) => (isOpen ? [] : id)));
   const back = now.grants

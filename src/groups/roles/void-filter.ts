@@ -14,7 +14,7 @@ import type { VoidRanges } from './void-ranges.ts';
 export class VoidFilter {
   readonly #members: MembershipLog;
   readonly #log: MessageLog;
-  /** The void ranges as of the last event, which are those that the app's view reflects. */
+  /** The ranges of void sequence numbers as of the core's last event, which the app's view of the messages reflects. */
   #voids: VoidRanges;
 
   constructor(members: MembershipLog, log: MessageLog) {
@@ -26,7 +26,10 @@ export class VoidFilter {
     return voids.ranges.size === 0 ? entries : entries.filter((entry) => !voids.hides(entry));
   }
 
-  /** Rewrites the updates of one event in place. Call it once, when they are complete. */
+  /**
+   * Rewrites the updates of one event of the core in place: drops void entries, and adds updates for stored entries
+   * that became void or stopped being so. Call it once, when the updates are complete.
+   */
   filter(news: GroupUpdate[]): void {
     const [before, now] = [this.#voids, voidRangesOf(this.#members)];
     this.#voids = now;

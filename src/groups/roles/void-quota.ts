@@ -1,6 +1,6 @@
 /**
- * Bounds the storage of void entries, so that a reader with a changed client displaces nobody's history and uses up no
- * app's quota. Some are stored, since a restriction can stop counting. Sans-I/O.
+ * Bounds the storage of void entries, so that a reader with a modified client displaces nobody's history and uses up no
+ * app's quota. Some void entries are stored, since a restriction can stop counting. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
@@ -17,7 +17,10 @@ import type { VoidRanges } from './void-ranges.ts';
 export const MAX_VOID_MESSAGES = 1_024;
 /** The most bytes of void messages, and separately of void app entries (our choice). */
 export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
-/** Void entries also take at most this share of the room for other entries, so a full device can still shrink. */
+/**
+ * Void entries also take at most this fraction of the byte limit for other entries, so that lowering that limit on a
+ * full device also frees void entries.
+ */
 const VOID_SHARE = 1 / 8;
 
 interface Size {
@@ -42,20 +45,26 @@ export class VoidQuota {
     [this.#members, this.#log] = [members, log];
   }
 
-  /** Invalidates the tally. Call it after the log has gained or lost these entries. */
+  /**
+   * Invalidates the cached totals of void entries, if needed. Call it after the message log has gained or lost these
+   * entries.
+   */
   changed(entries: readonly Entry[]): void {
     if (entries.some(({ author, number }) => this.#tally?.voids.covers(author, number))) this.#tally = undefined;
   }
 
-  /** The limits of the log, raised by the void messages that it holds. */
+  /**
+   * The retention limits of the message log, raised by the void messages that it holds, so that these displace no
+   * others.
+   */
   beside({ messages, bytes }: Size): Size {
     const { size } = this.#current;
     return { messages: messages + size.messages, bytes: bytes + size.bytes };
   }
 
   /**
-   * Drops the oldest void messages of the person who has most, until the rest fit. A log has one floor for each author,
-   * so that device's earlier messages go with them.
+   * Drops the oldest void messages of the person who has most, until the rest fit. The message log can only drop a
+   * prefix of an author's entries, so that device's earlier messages go with them.
    * @returns the dropped entries
    */
   prune(keep: Size): readonly Entry[] {
@@ -78,15 +87,18 @@ export class VoidQuota {
     }
   }
 
-  /** Whether to store an app entry. Otherwise it becomes a hole. @param quota of the group's apps, in bytes */
+  /**
+   * Whether to store an app's entry: false for a void one past the quota, which leaves a hole in its author's log.
+   * @param quota of the group's apps, in bytes
+   */
   hasRoomFor(entry: Entry, quota: number): boolean {
     if (!voidRangesOf(this.#members).hides(entry)) return true;
     return this.#current.appBytes + bytesOf([entry]) <= limitBeside(quota);
   }
 
   /**
-   * Whether a hole in an author's log is void, so that no app misses it.
-   * @param hole a message number. 0 stands for the author's holes that the log does not list
+   * Whether a missing entry (a hole) in an author's message log is void, so that apps do not treat it as lost data.
+   * @param hole the entry's sequence number. 0 stands for the author's holes that the log does not list
    */
   excuses(author: PeerId, hole: number): boolean {
     const voids = voidRangesOf(this.#members);
@@ -112,7 +124,8 @@ export class VoidQuota {
   }
 
   /**
-   * The message that a reader's take-back names, if it is one of theirs that is not void. Each may be taken back once.
+   * The id of the message that a reader's take-back names, if that message is the reader's own and not void. The first
+   * take-back of each such message is exempt from the quota.
    */
   #takenBackBy(entry: Entry, voids: VoidRanges): string | undefined {
     if (entry.changes?.isTakenBack !== true || bytesOf([entry]) > MAX_TAKE_BACK_BYTES) return undefined;

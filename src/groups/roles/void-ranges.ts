@@ -30,7 +30,10 @@ export class VoidRanges {
     return this.covers(entry.author, entry.number) && (entry.changes?.isTakenBack !== true || isOfApp(entry));
   }
 
-  /** A fingerprint of the device's void ranges up to this number. Empty if there are none. */
+  /**
+   * A fingerprint of the device's void ranges up to this sequence number, to detect that they have changed. Empty if
+   * there are none.
+   */
   versionUpTo(device: PeerId, number: number): string {
     const ranges = this.ranges.get(device) ?? [];
     return ranges.flatMap(([after, upTo]) => (after < number ? [after, Math.min(upTo, number)] : [])).join();
