@@ -22,18 +22,18 @@ export const ANSWERS_PATH = '/answers';
 const GROUP_PATH = '/group';
 const WELCOME_PATH = '/welcome';
 export const LINK_PATH = '/link';
-/** The mark of the poke that precedes a question at {@link LINK_PATH}. */
+/** The mark of the poke that precedes a newcomer's subscription to {@link LINK_PATH}. */
 const LINK_REQUEST_MARK = 'link';
 const ATTEMPTS = 'attempts';
 const ASK_WIRE = '/ask';
 
-/** The path at which an inviter says which group an invite is for. Asking does not use the invite up. */
+/** The subscription path at which an inviter says which group an invite is for. Asking does not use the invite up. */
 export function groupPath(token: string): string {
   return `${GROUP_PATH}/${token}`;
 }
 
 /**
- * The path at which an inviter admits this device, if it speaks the group's protocol version.
+ * The subscription path at which an inviter admits this device, if this device speaks the group's protocol version.
  * @param name the user's name
  */
 export function welcomePath(token: string, name: string): string {
@@ -46,7 +46,7 @@ export interface PeerContact {
   readonly addresses: readonly string[];
 }
 
-/** The saved record of a group. Its key has the group's local name. */
+/** The saved record of a group. Its storage key contains the group's local name. */
 export interface SavedGroup extends GroupCredentials {
   /** The id of this device's person in the group, if that is another device's id. */
   readonly person?: PeerId;
@@ -54,7 +54,7 @@ export interface SavedGroup extends GroupCredentials {
   readonly invite?: string;
   /** The member who admitted this device without becoming its friend. */
   readonly guestOf?: PeerContact;
-  /** The maker of the link, if another member honoured it. */
+  /** The maker of the any-member invite link, if another member admitted this device on the maker's behalf. */
   readonly invitedBy?: PeerContact;
   /**
    * The group that this one replaces: itself under the previous protocol version, or one in which the user wrote alone.
@@ -63,18 +63,18 @@ export interface SavedGroup extends GroupCredentials {
   readonly before?: Predecessor;
   /** `true` if the user left the group on another device, and `false` once they have opened it here since. */
   readonly isHidden?: boolean | undefined;
-  /** The id of a private group whose content the user chose to copy into this one. */
+  /** The id of a group in which the user wrote alone, and whose content the user chose to copy into this one. */
   readonly replaces?: string;
-  /** True if this device has accepted another link to the group, and has not seen the new grant arrive. */
+  /** True if this device has accepted another invite link to the group, and has not seen the new grant arrive. */
   readonly isAwaited?: boolean | undefined;
   /** Set if this device has been in the group before, and left. The directory agent fills it in. */
   readonly past?: PastMembership;
-  /** True if the node has started from a copy of its directory since the group was last opened. */
+  /** True if the node has started from a copy of its data directory since the group was last opened. */
   readonly isRestored?: boolean;
 }
 
 export interface Predecessor extends GroupCredentials {
-  /** Set by earlier releases once the successor had all the content. */
+  /** True if an earlier release has copied all of this group's content into the group that replaces it. */
   readonly isCopied?: boolean;
   readonly before?: Predecessor;
 }
@@ -111,7 +111,10 @@ export interface GroupWelcome extends GroupCredentials {
   readonly person: PeerId;
 }
 
-/** The key and the name with which this device last tried each link, by the hash of its token. */
+/**
+ * The link key and the user's name with which this device last tried to join by each any-member link, by the hash of
+ * its token.
+ */
 export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly atMs: number }>>;
 
 /** A peer's answer to an `ask` command: its fact in `said`, or the reason in `refused`. */
@@ -123,25 +126,30 @@ export interface DirectoryAnswer {
 }
 
 export type DirectoryCommand =
-  /** Subscribes to a path of a peer's directory until the first answer. `shown` is sent ahead, in a poke. */
+  /** Subscribes to a path of a peer's `groups` agent until the first answer. `shown` is sent ahead, in a poke. */
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
   | { readonly type: 'attempts'; readonly attempts: Attempts }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
-  /** Frees the name of a group that was left, and saves the group as a pending leave. */
+  /**
+   * Frees the name of a group that was left, and saves the group as a pending leave, until a member has the goodbye.
+   */
   | { readonly type: 'farewell'; readonly name: string }
-  /** Saves what this device needs if it returns to the group that it has just left. */
+  /** Saves this device's goodbyes and last sequence number, in case it returns to the group that it has just left. */
   | { readonly type: 'past'; readonly name: string; readonly past: PastMembership }
   | { readonly type: 'farewell-over'; readonly id: string }
-  /** Records the id of the directory in which the node runs. A copy of the directory has another id. */
+  /** Records the id of the data directory in which the node runs. A copy of the directory has another id. */
   | { readonly type: 'folder'; readonly id: string }
-  /** Deletes the legacy invites, which the node's table of invites now has. */
+  /** Deletes the invites that release 8aa7245 saved in this agent, which the node's table of invites now has. */
   | { readonly type: 'moved' };
 
 export interface DirectoryPort {
   /** Finds this node's invite by its token, in hex. */
   invite(token: string): SavedInvite | undefined;
-  /** Admits the device to the group. Rejects with the reason if there is no room. */
+  /**
+   * Admits the device to the group. Rejects with the reason if the device cannot be admitted, as when the group is
+   * full.
+   */
   admit(group: string, invite: SavedInvite, device: PeerId, name: string): Promise<GroupWelcome>;
   /** Loads the member's side of links that any member can honour. */
   admission(): Promise<{
@@ -150,18 +158,22 @@ export interface DirectoryPort {
   }>;
 }
 
-/** The prefix of the keys of saved groups. */
+/** The prefix of the storage keys of saved groups. */
 export const GROUP = 'group/';
-/** The prefix of the keys of pending leaves. */
+/** The prefix of the storage keys of pending leaves: groups that were left, and whose members lack the goodbye. */
 export const PENDING_LEAVE = 'farewell/';
-/** The most groups that run on after they were left (our choice: more than somebody leaves while offline). */
+/**
+ * The most groups that keep running after they were left, to deliver the goodbye (our choice: more than somebody leaves
+ * while offline).
+ */
 export const MAX_PENDING_LEAVES = 32;
 /**
- * The prefix of the keys of past memberships, and how many stay (our choice: the newest, of some hundred bytes each).
+ * The prefix of the storage keys of `PastMembership` records. Only the newest `MAX_PASTS` records stay (our choice:
+ * each has some hundred bytes).
  */
 const PAST = 'past/';
 const MAX_PASTS = 256;
-/** The key under which the agent saves the id of the node's directory. */
+/** The storage key under which the agent saves the id of the node's data directory, to detect a start from a copy. */
 export const FOLDER = 'folder';
 
 /** The saved groups, by local name. */
@@ -285,8 +297,8 @@ function remember(
 }
 
 /**
- * Saves the directory's id. If it changed, marks all groups as restored: the copy may lack messages that this
- * device has sent.
+ * Saves the id of the node's data directory. If the id changed, marks all groups as restored: the copy may lack
+ * messages that this device has sent.
  */
 function moveTo(folder: string, saved: ReadonlyMap<string, unknown>): readonly Effect[] {
   const before = saved.get(FOLDER);

@@ -1,5 +1,6 @@
 /**
- * A typed interface to the agent `groups`: the saved list of this node's groups, and questions to that agent on peers.
+ * A typed interface to the agent `groups`: the saved list of this node's groups, and requests to the same agent on
+ * peers.
  */
 import { filter, from, ignoreElements, map, merge, Subject, throwIfEmpty } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -23,7 +24,10 @@ import type { RunningAgent } from './running-agent.ts';
 
 export interface DirectoryHost {
   readonly invites: Invites;
-  /** The part of the store that keeps release 9ff840f away from groups that it would misread. */
+  /**
+   * The version of the database's format. Raising it keeps release 9ff840f from opening a database with v3 groups,
+   * which it would misread.
+   */
   readonly schema: { readonly hasNewestSchema: boolean; raiseSchema(): Promise<void> };
   run(name: string, agent: Agent): Promise<RunningAgent>;
 }
@@ -31,13 +35,16 @@ export interface DirectoryHost {
 export class Directory {
   #app!: RunningAgent;
   #schema!: DirectoryHost['schema'];
-  /** Names of new groups that are not on disk. The agent shows them at once, and for a while after a failed write. */
+  /**
+   * Names of new groups that are not on disk, which {@link groups} hides. The agent shows them at once, and for a while
+   * after a failed write.
+   */
   readonly #unsaved = new Set<string>();
   readonly #changes = new Subject<void>();
   /** Emits when a group is saved or removed. */
   readonly changes$: Observable<void> = this.#changes.asObservable();
 
-  /** @param folder the id of the node's directory, if it has one */
+  /** @param folder the id of the node's data directory, if it has one */
   async start(
     { invites, schema, run }: DirectoryHost,
     newcomers: Omit<DirectoryPort, 'invite'>,
@@ -45,7 +52,8 @@ export class Directory {
   ): Promise<void> {
     this.#schema = schema;
     this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
-    // A restored backup has written its groups before the node starts.
+    // A restored backup writes its groups without {@link save}, so raise the database's format version here if one of
+    // them needs that.
     if ([...this.groups.values()].some(this.#needsNewestSchema)) await schema.raiseSchema();
     const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
     if (Object.keys(earlier).length > 0) {
@@ -105,7 +113,7 @@ export class Directory {
   }
 
   /**
-   * Subscribes to a path of a peer's directory.
+   * Subscribes to a path of a peer's `groups` agent, and emits the answer.
    * @param shown a request that is sent ahead, in a poke
    */
   ask(peer: PeerId, path: string, shown?: object): Observable<DirectoryAnswer> {

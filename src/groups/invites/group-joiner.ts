@@ -9,7 +9,7 @@ import type { JoinRoute } from './inviter-client.ts';
 import type { AnyHandle } from '../lifecycle/open-groups.ts';
 import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
 
-/** How long a newcomer waits for the history, in ms. */
+/** The longest that `node.accept` waits for the group's history, in ms. */
 const HISTORY_MS = 5_000;
 /** How long a returning device waits for the delivery of its earlier goodbye, in ms (our choice). */
 const GOODBYE_WAIT_MS = 20_000;
@@ -52,12 +52,13 @@ export class GroupJoiner {
   }
 
   /**
-   * Asks for the welcome. An inviter who lacks this device's goodbye signs no new grant, so the goodbye has to arrive
-   * first.
+   * Asks the inviter for the welcome, which has the group's credentials. An inviter who lacks this device's goodbye
+   * signs no new grant, so the goodbye has to arrive first.
    */
   async #welcome(inviter: JoinRoute): Promise<GroupWelcome> {
     const { groupId } = inviter;
-    // A pending leave would also end the new grant, and with it the only use of a link key.
+    // Wait until an earlier leave of this group is complete. It would otherwise sign a goodbye for the new grant, too,
+    // and waste a single-use link key.
     if (groupId !== undefined && !(await this.#running.pendingLeaveEnded(groupId, GOODBYE_WAIT_MS)))
       throw goodbyePendingError();
     const isLeaving = this.#directory.pendingLeaves.map(({ group }) => idOfGroup(group));
@@ -73,7 +74,7 @@ export class GroupJoiner {
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
     if (!handle.shell!.members.hasLeft) return;
-    // Otherwise the link would open the group from now on, without asking the inviter.
+    // Forget the invite. Otherwise its link would open the group from now on, without asking the inviter.
     await this.#directory.change(handle.name, { invite: undefined });
     throw goodbyePendingError();
   }
@@ -85,7 +86,7 @@ export class GroupJoiner {
   }
 
   /**
-   * Saves and opens the group of a welcome.
+   * Saves and opens the group whose credentials the inviter has sent.
    * @param wasHere whether a group had the name `as` when the user chose it
    */
   async #enter(
@@ -103,8 +104,8 @@ export class GroupJoiner {
       await this.#running.upgrade(known, versionOf(welcome));
       return this.#running.open(known, keep, false);
     }
-    // A private group that another device of the user has brought here since then is not one that the user meant to
-    // share.
+    // The user agreed to share only a group that had the name `as` at the time of the call, or that this device
+    // created. A private group that another of the user's devices has brought here since must not be copied.
     if (as !== undefined)
       await this.#expectFreeName(as, wasHere || this.#directory.groups.get(as)?.creator === this.#port.our);
     const name = as ?? (await this.#freeName(welcome.name));
@@ -119,7 +120,10 @@ export class GroupJoiner {
     return this.#running.replace(name, group, keep);
   }
 
-  /** Checks the local name before the link is used up. It asks the inviter only if a group here may have that name. */
+  /**
+   * Checks that the local name is free before the invite link is used up. It asks the inviter which group the link is
+   * for only if a group here may have that name.
+   */
   async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
     if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
@@ -130,8 +134,9 @@ export class GroupJoiner {
   }
 
   /**
-   * A private group is copied into the joined one only if the app itself chose the name. Otherwise an inviter could
-   * choose a name, and read what the user wrote alone under it.
+   * Checks that a joined group can take this local name. A private group, in which the user wrote alone, is copied into
+   * the joined one only if the app itself chose the name. Otherwise an inviter could choose a name, and read what the
+   * user wrote alone under it.
    * @throws HearsayError `HEARSAY_GROUP_EXISTS` if an existing group has to keep the name
    */
   async #expectFreeName(name: string | undefined, isChosen: boolean): Promise<void> {
@@ -152,7 +157,8 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // Another device of the user may have written there while this one was offline.
+    // Another device of the user may have written in the group while this one was offline, so a group with such a
+    // device counts as written in.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 

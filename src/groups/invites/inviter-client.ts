@@ -35,17 +35,20 @@ export interface InviterPort {
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
 
-/** The steps of joining by one link: at its inviter, or at any member. */
+/** The steps of joining a group by one invite link: at its inviter, or at any member. */
 export interface JoinRoute {
   /** A hash that identifies the invite without revealing its token. */
   readonly hash: string;
   /** The id of the group, if the link names it. */
   readonly groupId?: string;
-  /** The fields by which a newcomer without a friend in the group finds it. Read them after {@link welcome}. */
+  /**
+   * The fields by which a newcomer without a friend in the group finds members to dial. Read them after
+   * {@link welcome}.
+   */
   readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
   /**
-   * Asks which group the link is for, without using it up. `undefined` if only the welcome says so, as in earlier
-   * releases.
+   * Asks which group the link is for, without using it up. `undefined` if the inviter does not answer that, as in
+   * earlier releases, where only the welcome names the group.
    */
   group(): Promise<InvitedTo | undefined>;
   /**
@@ -53,7 +56,7 @@ export interface JoinRoute {
    * again.
    */
   redeem(): Promise<void>;
-  /** Has this device admitted, and gets the group's credentials. */
+  /** Asks for this device's admission, and gets the group's credentials. */
   welcome(): Promise<GroupWelcome>;
 }
 
@@ -97,7 +100,7 @@ export class InviterClient implements JoinRoute {
     return isInvitedTo(said) ? said : undefined;
   }
 
-  /** Redeems the token, which makes both nodes friends unless the link is for guests. */
+  /** Redeems the token, which makes both nodes friends unless the link was made with `befriend: false`. */
   async redeem(): Promise<void> {
     try {
       await this.#port.invites.redeem(this.#link, true);
@@ -115,8 +118,8 @@ export class InviterClient implements JoinRoute {
   }
 
   /**
-   * Whether an earlier attempt redeemed the token. After a lost answer the inviter is a target of this node, and adds
-   * it as soon as they are connected.
+   * Whether an earlier attempt redeemed the token. If only the answer was lost, this node has added the inviter as a
+   * pal, and the inviter adds this node as soon as they are connected.
    */
   async #isFriend(): Promise<boolean> {
     const { pals, clock } = this.#port;
@@ -136,7 +139,7 @@ export class InviterClient implements JoinRoute {
 }
 
 /**
- * Waits for the first answer.
+ * Waits for the first answer of a peer's `groups` agent, for at most {@link ANSWER_MS}.
  * @param late makes the error for a timeout
  */
 export function answerOf(

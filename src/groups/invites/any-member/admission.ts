@@ -20,9 +20,15 @@ import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './link-por
 import { keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
-/** How long a member waits for others who may know that a link has ended, in ms (our choice). */
+/**
+ * How long a member catches up with other members before it honours an invite link, which they may know to have ended,
+ * in ms (our choice).
+ */
 const CATCH_UP_MS = 1_000;
-/** The least time between two such waits, in ms: newcomers are served one at a time, so a wait holds up all of them. */
+/**
+ * The least time between two waits of {@link CATCH_UP_MS} in one group, in ms: newcomers are served one at a time, so a
+ * wait holds up all of them.
+ */
 const CATCH_UP_EVERY_MS = 10_000;
 const SIGNATURE_BYTES = 64;
 
@@ -37,7 +43,7 @@ export class Admission {
   /** When this node last began to wait for the other members of each group. */
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
-  /** @param changed called before a device gets the welcome. It never rejects */
+  /** @param changed called before an admitted device gets the group's credentials. It never rejects */
   constructor(port: AnyMemberLinkPort, changed: (handle: AnyHandle) => Promise<void>) {
     [this.#port, this.#changed] = [port, changed];
   }
@@ -64,7 +70,8 @@ export class Admission {
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
-    // The log may be ahead of the disk, and a welcome must not outlive the grant behind it.
+    // Wait for the disk with an empty command: the membership log may have unsaved statements, and a newcomer must not
+    // get the credentials for a grant that a crash could lose.
     await handle.command(() => undefined);
     const { members } = handle.shell!;
     const keys = keysOf(members, link);
@@ -105,7 +112,10 @@ export class Admission {
     await handle.command((core) => core.members.has(grant.id) || core.bring([grant.signed], []));
   }
 
-  /** Admits a newcomer. The member rebuilds both statements, so they can only admit the device that sent the poke. */
+  /**
+   * Admits a newcomer. The member rebuilds the link key's `add` and goodbye from the newcomer's signatures, so these
+   * statements can only admit the device that sent the poke.
+   */
   #admit(
     core: GroupCore,
     found: Found,
@@ -124,7 +134,7 @@ export class Admission {
     const statements = redemption(context, key, { device, name }, () => left.shift() ?? new Uint8Array(0));
     if (!statements.every((one) => hasValidSignature([context], one))) return;
     core.bring(statements, []);
-    // An event that throws saves nothing, so the key stays free.
+    // If the admission does not count, throw: the core then saves nothing of this event, so the link key stays unused.
     if (!members.mayRead(device)) throw refusalOf('full', found.handle.name);
   }
 }

@@ -8,7 +8,7 @@ import { LinkRedeemer } from './link-redeemer.ts';
 import type { AnyMemberLinkPort } from './link-port.ts';
 import { OwnLinks } from './own-links.ts';
 
-/** One node's three parts in any-member links: as the inviter, as an admitting member, and as a newcomer. */
+/** One node's three roles in any-member links: as the inviter, as an admitting member, and as a newcomer. */
 export class AnyMemberLinks {
   readonly own: OwnLinks;
   readonly admission: Admission;
@@ -24,7 +24,7 @@ export class AnyMemberLinks {
   }
 
   /**
-   * The newcomer's side of one link.
+   * Makes the newcomer's client for one any-member invite link.
    * @throws HearsayError `HEARSAY_BAD_INVITE`
    */
   redeemerOf(link: string, invite: Invite): LinkRedeemer {

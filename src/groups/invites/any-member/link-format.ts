@@ -31,7 +31,7 @@ export interface GroupPart {
   readonly members: readonly PeerContact[];
 }
 
-/** The most devices that a link names, the inviter included (our choice). */
+/** The most devices that an any-member link lists as contacts, the inviter included (our choice). */
 export const MAX_CONTACTS = 5;
 /**
  * The most bytes for the ids and addresses of contacts (our choice: the link then fits a QR code that a phone can
@@ -44,14 +44,17 @@ const MAX_ADDRESSES = 8;
 const HEAD_BYTES = 3;
 const KEY_DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/2 link key\0');
 
-/** Derives the keys of a link, one for each use. */
+/** Derives the link keys from an invite's token, one for each use of the link. */
 export function keysFrom(token: Uint8Array, places: number): readonly Identity[] {
   return Array.from({ length: places }, (_, index) =>
     identityFromSeed(primitives().sha256(concat([KEY_DOMAIN, token, Uint8Array.of(index)]))),
   );
 }
 
-/** The first candidates that can be dialled. Each gets its best address before any gets its second. */
+/**
+ * Picks the contacts that an invite link lists: the first candidates that can be dialled, within a byte budget. Each
+ * gets its best address before any gets its second.
+ */
 export function contactsAmong(candidates: readonly PeerContact[]): readonly PeerContact[] {
   const contacts = candidates
     .map(({ id, addresses }) => ({
@@ -73,7 +76,10 @@ export function contactsAmong(candidates: readonly PeerContact[]): readonly Peer
   return contacts.flatMap(({ id, addresses }) => (addresses.length === 0 ? [] : { id, addresses }));
 }
 
-/** Encodes the group's part as two fields of the invite. Every invite has `addresses`, which are the first member's. */
+/**
+ * Encodes the group's part as two fields of the invite. The first member's addresses go into `addresses`, which every
+ * invite has, and the rest into `group`.
+ */
 export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite, 'addresses' | 'group'> {
   const list = members.map((one, i) => [bytesOf(one.id), ...(i === 0 ? [] : one.addresses)]);
   return { addresses: members[0]?.addresses ?? [], group: { id: bytesOf(id), members: list, ...rest } };

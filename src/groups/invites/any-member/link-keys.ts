@@ -10,26 +10,32 @@ import type { KeyGrant } from './link-statements.ts';
 
 /** A link key, which stands for one use of a link. */
 export interface LinkKey extends KeyGrant {
-  /** The key's evaluated grant. `undefined` if it does not count: the inviter is out, or had no room. */
+  /**
+   * The link key's evaluated grant. `undefined` if the grant does not count: the inviter was removed, or exceeded a
+   * size limit.
+   */
   readonly grant: Grant | undefined;
-  /** The devices that the key has admitted: at most one, unless somebody cheats. */
+  /** The devices that the link key has admitted: at most one, unless somebody cheats. */
   readonly users: readonly PeerId[];
 }
 
-/** Why a member does not honour a link. */
+/** Why a member refuses to admit a newcomer by an any-member link. */
 export type LinkRefusal =
   'unknown-link' | 'inviter-gone' | 'may-not-invite' | 'invite-used' | 'withdrawn' | 'invite-expired';
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** How long after its expiry a link may still be honoured: the clocks of linked nodes differ by at most this much. */
 const SKEW_MS: number = DAY_MS;
-/** How long an inviter waits to learn of the uses of an expired link, in ms, unless it needs the room (our choice). */
+/**
+ * How long an inviter waits to learn of the uses of an expired link, in ms, before it ends the link's keys (our
+ * choice). It ends them sooner if it needs their quota.
+ */
 export const GRACE_MS: number = 14 * DAY_MS;
 
-/** Caches {@link keysIn} by the list of grants, which is a new object after each change of the log. */
+/** Caches {@link keysIn} by the list of grants, which is a new object after each change of the membership log. */
 const cache = new WeakMap<readonly Grant[], readonly LinkKey[]>();
 
-/** The keys of all links, also those that have ended. */
+/** The link keys of all any-member links in the membership log, also keys whose grants have ended. */
 export function keysIn(members: MembershipLog): readonly LinkKey[] {
   const { grants } = members;
   const keys =
@@ -45,12 +51,12 @@ export function keysIn(members: MembershipLog): readonly LinkKey[] {
   return keys;
 }
 
-/** Whether the key could still sign something that counts. */
+/** Whether the link key's grant counts and has not ended, so that the key could still sign a statement that counts. */
 export function isOpen({ grant }: LinkKey): boolean {
   return grant?.isOpen === true;
 }
 
-/** The keys of one link that can admit somebody, regardless of their expiry. */
+/** The unused link keys of one invite link that can admit somebody, regardless of their expiry. */
 export function freeKeys(members: MembershipLog, link: string): readonly LinkKey[] {
   if (hasRemovedUser(members, link)) return [];
   const isBacked = ({ inviter }: LinkKey): boolean => members.mayRead(inviter) && mayInvite(members, inviter);
@@ -73,7 +79,7 @@ function hasRemovedUser(members: MembershipLog, link: string): boolean {
 }
 
 /**
- * The keys of a link that this member honours now, or the reason why there are none.
+ * The link keys by which this member would admit a newcomer now, or the reason why there are none.
  * @param places how many keys the link has. This member may not have received all their grants
  */
 export function offerOf(
@@ -94,12 +100,16 @@ export function offerOf(
   return unused.some(({ grant }) => grant?.isOpen === false) ? 'withdrawn' : 'unknown-link';
 }
 
-/** The open link keys that this device's person granted, or with `orBelow` all that it has the authority to end. */
+/**
+ * The link keys, not ended, that this device's person granted. With `orBelow`, all that this device has the authority
+ * to end.
+ */
 export function keysUnder(members: MembershipLog, our: PeerId, orBelow: boolean): readonly LinkKey[] {
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
   const isAbove = (grant: Grant | undefined): boolean =>
     grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
-  // Without roles, the authority follows from who admitted whom, and `mayRemove` knows only members.
+  // Before protocol v3, `mayRemove` knows only members and no link keys, so derive the authority from who admitted
+  // whom.
   const mayEnd = ({ key, grant }: LinkKey): boolean =>
     members.roles === undefined ? isAbove(grant) : members.mayRemove(key);
   return keysIn(members).filter(
@@ -112,8 +122,9 @@ export function withRemovedUser(members: MembershipLog, keys: readonly LinkKey[]
 }
 
 /**
- * The keys that no member honours any more, and that still count towards the limits. Ending a key also ends an
- * admission that the signer has not received, so a patient signer waits for {@link GRACE_MS}.
+ * The expired link keys among `keys`, which still use up the group's size limits until they are ended. Ending a key
+ * also ends an admission by it that the signer has not received, so with `isPatient` a key is only returned
+ * {@link GRACE_MS} after its expiry.
  */
 export function expired(keys: readonly LinkKey[], nowMs: number, isPatient: boolean): readonly LinkKey[] {
   return keys.filter(({ expiresMs }) => expiresMs + (isPatient ? GRACE_MS : SKEW_MS) <= nowMs);

@@ -23,7 +23,10 @@ import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './link-por
 import { keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
-/** The most links whose last attempt a node remembers (our choice: more than somebody tries at a time). */
+/**
+ * The most invite links for which a node saves the link key and the name of its last attempt to join (our choice: more
+ * than somebody tries at a time).
+ */
 const MAX_ATTEMPTS = 16;
 
 /** A member's answer, of which only `name` and `id` have been checked. */
@@ -40,7 +43,8 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ],
 };
 /**
- * After these refusals the newcomer asks nobody else. A member with a stale log would admit it only to see that undone.
+ * After these refusals the newcomer asks nobody else. A member with a stale membership log might admit the newcomer,
+ * but that admission would stop counting.
  */
 const FINAL: ReadonlySet<unknown> = new Set([
   'invite-used',
@@ -57,7 +61,7 @@ export class LinkRedeemer implements JoinRoute {
   readonly #text: string;
   readonly #invite: Invite;
   readonly #part: GroupPart;
-  /** The hash by which the grants name the link. */
+  /** The hash of the invite's token, by which the grants of its link keys name the link. */
   readonly #link: string;
   readonly #port: AnyMemberLinkPort;
 
@@ -97,8 +101,8 @@ export class LinkRedeemer implements JoinRoute {
     const keys = keysFrom(this.#invite.token, this.#part.places);
     const tried = new Set<string>();
     let answer = await this.#ask(member, { grant: this.#part.grant });
-    // Another newcomer may take the chosen key. If a tried key is offered again, the member could not admit this
-    // device.
+    // Loop, since another newcomer may take the chosen link key first. If a tried key is offered again, the member
+    // could not admit this device.
     while (answer.welcome === undefined) {
       const { context, grants } = answer;
       const offered = isBytes(context) && Array.isArray(grants) ? this.#verified(context, grants) : [];
@@ -119,7 +123,7 @@ export class LinkRedeemer implements JoinRoute {
 
   /**
    * The offered grants that the inviter signed. With a forged grant, a member could make this device sign two goodbyes
-   * for one key, which would end its admission.
+   * for one link key, which would end its admission.
    */
   #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
     return grants
@@ -129,9 +133,10 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Chooses a link key. Two newcomers who use one key at two members are both out, so each member that the link names
-   * has keys that are preferred there. Key 0 is not among the inviter's, since other members may know no other. The key
-   * of an earlier attempt comes before all, since that attempt may have worked.
+   * Chooses a link key. Two newcomers who use one key at two members are both out, so the keys are partitioned among
+   * the members that the link names, and a newcomer prefers those of the member it asks. Key 0 is not in the inviter's
+   * share, since other members may know only the grant of key 0, which is in the link. The key of an earlier attempt
+   * comes before all, since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places } = this.#part;
@@ -140,7 +145,8 @@ export class LinkRedeemer implements JoinRoute {
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
       const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
-      // Newcomers at one member spread over its keys, and so rarely have to choose again.
+      // Break ties by a hash of the device id, so that newcomers at one member pick different link keys, and rarely
+      // have to choose again.
       const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
       return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
     });
@@ -149,8 +155,8 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Saves the key and the name that this device is about to sign, so that an attempt after a crash or a rename signs
-   * the same bytes.
+   * Saves the link key and the user's name with which this device is about to sign its admission, so that an attempt
+   * after a crash or a rename signs the same bytes.
    * @returns the name to sign
    */
   async #noteAttempt({ id: key }: Identity): Promise<string> {

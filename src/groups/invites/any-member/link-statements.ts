@@ -1,7 +1,7 @@
 /**
  * The membership statements behind an any-member link, in the encodings of group protocol v2 and v3
- * (docs/protocol/joining.md, "Statements"). Each use of a link is a key with a grant of its own. A key admits one
- * device, and ends itself with a goodbye. Sans-I/O.
+ * (docs/protocol/joining.md, "Statements"). Each use of a link is a link key with a grant of its own. A link key admits
+ * one device, and ends itself with a goodbye. Sans-I/O.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -18,7 +18,7 @@ export interface LinkTerms {
   readonly expiresMs: number;
 }
 
-/** The statement by which an inviter grants one key. */
+/** The statement by which an inviter grants one link key. */
 export interface KeyGrant {
   readonly id: string;
   readonly inviter: PeerId;
@@ -32,7 +32,7 @@ export interface KeyGrant {
   readonly signed: Uint8Array;
 }
 
-/** An `add` needs a name. No member shows that of a link key. */
+/** The placeholder name in a link key's grant: an `add` needs a name, and no member shows this one. */
 const KEY_NAME = 'link';
 /** The size limit of a link key's grant, in bytes: far more than one needs. Longer statements are not decoded. */
 const MAX_GRANT_BYTES = 1_024;
@@ -55,16 +55,16 @@ export function keyGrantIn(bytes: unknown): KeyGrant | undefined {
   return { id, inviter: authorOf(bytes), key, link: readHex(link, 0), expiresMs, count, reign, signed: bytes };
 }
 
-/** The statement by which this device grants a key. */
+/** The statement by which this device grants a link key. */
 export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms, nowMs: number): Iterable<object> {
   for (const add of members.admit(key, false, KEY_NAME, nowMs)) yield { ...add, isKey: true, ...terms };
 }
 
 /**
- * The two statements by which a key admits a device: an `add`, and the key's goodbye. The same arguments give the same
- * bytes, so a second attempt is no second use, and a member can rebuild both from their signatures.
+ * The two statements by which a link key admits a device: an `add`, and the key's goodbye. The same arguments give the
+ * same bytes, so a second attempt is no second use, and a member can rebuild both from their signatures.
  * @param context the group's signing context
- * @param sign signs with the key
+ * @param sign signs with the link key
  */
 export function redemption(
   context: Uint8Array,
@@ -80,9 +80,9 @@ export function redemption(
   return [add, signBody({ ...ending([grant], [idOf(add, reign)], reign !== undefined), place, count: count + 2 })];
 }
 
-/** The statements by which this device ends the grants of keys. Devices that a key has admitted stay. */
+/** The statements by which this device ends the grants of link keys. Devices that a link key has admitted stay. */
 export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
-  // After an upgrade, keys that were granted under v2 end by statements of v3.
+  // After an upgrade, link keys that were granted under v2 end by statements of v3.
   const isV3 = members.roles !== undefined;
   const step = isV3 ? 1 : MAX_ENDS;
   for (let from = 0; from < keys.length; from += step) {

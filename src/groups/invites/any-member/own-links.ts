@@ -27,11 +27,14 @@ import type { LinkTerms } from './link-statements.ts';
 interface Maintenance {
   /** When {@link OwnLinks.maintain} last failed for the group. */
   failedMs: number;
-  /** The group's grants, as the table of invites last mirrored them. */
+  /**
+   * The group's grants, as of the last update of the node's table of invites. That update is skipped while they are the
+   * same object.
+   */
   mirrored: unknown;
 }
 
-/** How long a call waits until the members who are online have its statements, in ms (our choice). */
+/** The longest wait for online members to receive the statements that make or withdraw a link, in ms (our choice). */
 const DELIVERY_MS = 2_000;
 /** The pause after maintenance has failed, as on a full disk, in ms (our choice). */
 const RETRY_MS = 60_000;
@@ -45,7 +48,7 @@ export class OwnLinks {
   }
 
   /**
-   * Grants the keys of a new link, and saves the invite.
+   * Grants the link keys of a new any-member link, and saves the invite.
    * @returns the link
    */
   async make(handle: AnyHandle, { people: places = 1, device = false, befriend }: LinkOptions): Promise<string> {
@@ -64,7 +67,7 @@ export class OwnLinks {
       const part = { id, rules: handle.protocol.version, places, grant, isGuest: !befriend, members };
       return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
     };
-    // Without an address this throws, before any key is granted.
+    // If no member has an address, `write` throws `HEARSAY_NO_ADDRESS`. Provoke that before any link key is granted.
     if (members.length === 0) await write(new Uint8Array(0));
     const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
     const invite: SavedInvite = { link, expiresMs, people: places, by: [], group: name, isGuest: !befriend };
@@ -85,13 +88,17 @@ export class OwnLinks {
     return contactsAmong([{ id: our, addresses: own }, ...known]);
   }
 
-  /** Grants all keys or none. If expired keys take the room, they end first. @returns the grant of the first key */
+  /**
+   * Grants all link keys or none. If expired link keys use up the size limits, it ends those first.
+   * @returns the grant of the first key
+   */
   async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: LinkTerms): Promise<Uint8Array> {
     const { our, clock } = this.#port.node;
     let first!: Uint8Array;
     const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
       if (!membership.isIn) throw refusalOf('not-a-member', handle.name);
-      // The last removal is reserved for leaving, and a link that cannot be withdrawn must not be made.
+      // The last removal of this device's quota is reserved for leaving, and a link that cannot be withdrawn must not
+      // be made.
       if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
       for (const key of keys) {
         if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
@@ -111,8 +118,8 @@ export class OwnLinks {
   }
 
   /**
-   * Ends the keys of the links that leave the table of invites. Without a token, it also ends those of the user's other
-   * devices.
+   * Ends the link keys of the invites that are being revoked. Without a token, it also ends the link keys granted by
+   * the user's other devices.
    */
   async takeBack({ token, group, by }: InviteFilter): Promise<void> {
     const { node, directory, running } = this.#port;
@@ -125,14 +132,16 @@ export class OwnLinks {
       const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
-      // The removal stands even if this fails. Members refuse such a link anyway, and `maintain` tries again.
+      // After a member's removal, end the links that the member used. The removal stands even if this fails: members
+      // refuse such a link anyway, and `maintain` tries again.
       else await this.#end(handle, () => withRemovedUser(handle.shell!.members, under())).catch(() => undefined);
       await this.#mirror(handle);
     }
   }
 
   /**
-   * Ends keys after catching up with online members, since ending a key also ends an admission that has not arrived.
+   * Ends link keys after catching up with online members, since ending a key also ends an admission that has not
+   * arrived.
    */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
@@ -153,7 +162,8 @@ export class OwnLinks {
       core.keepers.run((keeping) => keeping.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
-    // Neighbours have just got a summary with the statements, and have yet to request them.
+    // Neighbours have just got a summary with the statements, and have yet to request them. So wait for delivery to
+    // become pending, and then to complete.
     const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),
