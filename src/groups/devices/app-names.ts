@@ -1,10 +1,13 @@
-/** Distinguishes the user's apps from the other agents in the store, such as groups. */
+/** Distinguishes the user's apps from the other agents in the node's database, such as groups. */
 import type { Store } from '../../store/store.ts';
 
-/** The prefix of the store's meta keys that mark an agent as an app. */
+/** The prefix of the database's metadata keys that mark an agent as an app. */
 const APP_MARKER_PREFIX = 'app/';
 
-/** Whether the name is neither that of a group's topic nor of a part of the node that may hold much data. */
+/**
+ * Whether an agent of this name may be one of the user's apps. It rules out groups, and the built-in agents that may
+ * hold much data.
+ */
 export function mayBeApp(name: string): boolean {
   return !/^(group\/[0-9a-f]{48}|hearsay\/(me|kept|kept-for-members))$/.test(name);
 }

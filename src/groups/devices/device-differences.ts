@@ -9,7 +9,10 @@ export interface DeviceDifferences {
    * The user's devices that were never in the group. One that was removed or left returns only if the user asks for it.
    */
   readonly missing: readonly PeerId[];
-  /** The user's devices that joined on their own, later in the log than this one, and count as another person. */
+  /**
+   * The user's devices that joined the group separately, and so count as another person there. Only those whose grant
+   * comes after this device's in the membership log are listed.
+   */
   readonly apart: readonly PeerId[];
   /** Devices and backup keys that are no longer the user's, and are still in the group. */
   readonly lost: readonly PeerId[];
@@ -29,7 +32,8 @@ export function differencesIn(
 ): DeviceDifferences {
   if (!group.mayRead(our)) return { missing: [], apart: [], lost: [] };
   const open = group.grants.filter(({ isOpen }) => isOpen);
-  // Members show a device under its first open grant. So a later person can join an earlier one, and not the reverse.
+  // Members attribute a device to the person of its first grant that has not ended. So only a device with an earlier
+  // grant can claim one with a later grant.
   const firstOf = (device: PeerId): number => open.findIndex((grant) => grant.device === device);
   const ours = open[firstOf(our)]!;
   const isClaimed = (device: PeerId): boolean =>

@@ -21,7 +21,7 @@ export interface DeviceLinkClientPort {
   readonly our: PeerId;
   readonly clock: Clock;
   readonly peers: RemoteAgents;
-  /** The wire name of the agent `hearsay/me`. */
+  /** The name by which peers address the agent `hearsay/me` on the network. */
   readonly place: string;
   readonly deviceName: string;
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
@@ -41,7 +41,7 @@ export interface DeviceWelcome extends GroupCredentials {
 const ABSENT_MS = 5 * 60_000;
 
 /**
- * Asks to be linked.
+ * Asks the device that made the link to accept this one as another device of its user.
  * @returns the welcome, and in `by` the device that made the link
  */
 export async function requestDeviceLink(

@@ -1,6 +1,7 @@
 /**
- * The existing device's side of device linking: makes links, and asks the user about each device that presents one
- * (docs/protocol/devices.md, "Linking a device"). Links are held only in memory, so nobody can find one on disk later.
+ * The existing device's side of device linking: makes invite links, and asks the user about each device that presents
+ * one (docs/protocol/devices.md, "Linking a device"). Links are held only in memory, so nobody can find one on disk
+ * later.
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -32,13 +33,16 @@ interface Link {
   queue: Promise<void>;
 }
 
-/** The most links at once, and the most devices that may present one link: more means that it leaked (our choice). */
+/**
+ * The most device invite links that are valid at once, and the most devices that may present one link: more devices
+ * mean that the link has leaked (our choice).
+ */
 const MAX_LINKS = 16;
 const MAX_REQUESTS = 8;
 
 export class DeviceLinkServer {
   readonly #port: DeviceLinkServerPort;
-  /** The open links, by token in hex. */
+  /** The device invite links that this device has made, by token in hex. */
   readonly #links = new Map<string, Link>();
 
   constructor(port: DeviceLinkServerPort) {
@@ -93,7 +97,8 @@ function isUsed({ requests }: Link): boolean {
 }
 
 /**
- * A six-digit confirmation code. It is drawn after the request has arrived, so nobody can choose a key that matches it.
+ * A six-digit confirmation code. It is drawn after the request has arrived, so nobody can choose an identity key that
+ * matches it.
  */
 function newCode(): string {
   const [a = 0, b = 0, c = 0, d = 0] = primitives().randomBytes(4);

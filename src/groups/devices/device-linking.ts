@@ -36,7 +36,7 @@ export interface DevicePort {
 
 export type LinkingPort = DevicePort & DeviceLinkClientPort & MyDevicesPort;
 
-/** The list of devices that the app sees. */
+/** Access to the list of the user's devices that the app sees as `node.me.devices`. */
 export interface DeviceList {
   devices(): readonly Device[];
   changed(): void;
@@ -70,7 +70,10 @@ export class DeviceLinking {
     return this.#open(group, false);
   }
 
-  /** Loads blocks and configs. After a restore it first gives the other devices some seconds to send newer ones. */
+  /**
+   * Loads blocks and configs. After a restore from a backup, it first gives the user's other devices some seconds to
+   * send newer ones.
+   */
   async learnTrust(myDevices: MyDevices): Promise<void> {
     const isRestored = this.#app.peek(IS_RESTORED) === true;
     if (isRestored) await myDevices.answered().then(() => myDevices.reconciled());
@@ -91,7 +94,8 @@ export class DeviceLinking {
       answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),
     });
     const link = await this.linkServer.open(confirm);
-    // Reconcile now, so that the device map is complete when the new device comes.
+    // Reconcile now, so that the map that the user's devices replicate lists all groups and friends when the new device
+    // comes.
     void myDevices.reconciled();
     return link;
   }
@@ -113,7 +117,8 @@ export class DeviceLinking {
     const invite = memberHash(token);
     const before = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
     if (before?.invite === invite) return;
-    // This device may have been removed without knowing it, so it also follows a new link of a device that it knows.
+    // This device may have been removed without knowing it, so it accepts a new invite link from one of its known
+    // devices even while it seems to be linked.
     const devices = this.#list.devices();
     const isKnown = devices.some(({ id, isThis }) => id === inviter && !isThis);
     if (devices.length > 1 && !isKnown)
@@ -124,10 +129,11 @@ export class DeviceLinking {
     const { by, name, person, trust, ...credentials } = await requestDeviceLink(this.#port, link, showCode);
     // Save blocks and configs before this device is linked on disk, so that it never runs an app without them.
     await this.trust.reconciled(trust);
-    // Backups from before the link go on working in their groups, so they have to stay in the list.
+    // This device's backups from before it was linked go on working in their groups, so carry their entries over to the
+    // new device group.
     const backups = this.myDevices?.is(credentials) === false ? this.myDevices.revocation.backupEntries : {};
     await (this.myDevices?.is(credentials) === true && isKnown ? this.myDevices.close() : this.myDevices?.wipe());
-    // Take the user's name before friends see this device.
+    // Adopt the user's name from the other device before friends see this device.
     await this.#port.rename(name);
     await this.#port.agree(name);
     await this.#port.pals.meet(by);

@@ -1,4 +1,7 @@
-/** The entries of the device map that list the user's groups, and which of the user's devices can run each group. */
+/**
+ * The entries of the device map (the key-value map that a user's devices replicate) that list the user's groups, and
+ * which of the user's devices can run each group.
+ */
 import { isAboveV2, isSpoken, versionOf } from '../keys/credentials.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -10,7 +13,7 @@ export interface GroupEntry extends GroupCredentials {
   readonly name: string;
   /** The user's first device in that group. */
   readonly person: PeerId;
-  /** See `SavedGroup.replaces`. */
+  /** The id of a group in which the user wrote alone, and whose content the user chose to copy into this one. */
   readonly replaces?: string | undefined;
 }
 
@@ -23,12 +26,14 @@ export function groupKey(id: string, group: GroupCredentials): string {
   return (isAboveV2(group) ? NEWER_GROUP : GROUP) + id;
 }
 
-/** The writes that delete a group's entry. */
+/** The writes to the device map that delete a group's entry. */
 export function withoutGroup(id: string): Readonly<Record<string, null>> {
   return { [GROUP + id]: null, [NEWER_GROUP + id]: null };
 }
 
-/** Whether a device has declared that it speaks this version. Up to v2, it need not declare that. */
+/**
+ * Whether a device has declared that it speaks this version of the group protocol. Up to v2, it need not declare that.
+ */
 export function speaks(map: DeviceMap, device: PeerId, version: number): boolean {
   return !isAboveV2({ rules: version }) || isSpoken({ rules: version }, Number(map.get(SPEAKS + device)));
 }
@@ -38,7 +43,10 @@ export function missesGroups(map: DeviceMap, device: PeerId): boolean {
   return [...groupEntries(map).values()].some((group) => isTooOld(map, device, versionOf(group)));
 }
 
-/** Whether a device is known not to speak this version. A device that was just linked has written nothing yet. */
+/**
+ * Whether a device is known not to speak this version of the group protocol. False for a device that was just linked,
+ * and has written nothing to the device map yet.
+ */
 export function isTooOld(map: DeviceMap, device: PeerId, version: number): boolean {
   return map.get(DEVICE + device) !== undefined && !speaks(map, device, version);
 }

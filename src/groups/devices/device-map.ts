@@ -8,35 +8,50 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { BackupGrants } from './backup/backup.ts';
 
-/** The key of the user's name. The constants below are prefixes of keys. */
+/** The key of the user's name in the device map. Most constants below are prefixes of keys in that map. */
 export const NAME = 'name';
 export const GROUP = 'group/';
-/** Groups of protocol v3 and above. Under {@link GROUP}, release 9ff840f would run them as v2. */
+/**
+ * The key prefix for the user's groups of protocol v3 and above. Under {@link GROUP}, release 9ff840f would run them as
+ * v2.
+ */
 export const NEWER_GROUP = 'newer-group/';
-/** For each device: the newest group protocol version that it speaks. Release 9ff840f writes none, and speaks v2. */
+/** The key prefix for each device's newest group protocol version. Release 9ff840f writes none, and speaks v2. */
 export const SPEAKS = 'speaks/';
 export const PAL = 'pal/';
 /**
- * Tombstones, which outvote a concurrent write under {@link PAL}: the user took a label off or, with the label '',
- * dropped the friend.
+ * The key prefix for tombstones, which override a concurrent write under {@link PAL}: the user took a label off or,
+ * with the label '', dropped the friend.
  */
 export const ENDED = 'ended/';
 export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
-/** For a friend's device that was added automatically: the device whose friendship and labels it inherited. */
+/**
+ * The key prefix for a friend's devices that were added automatically. The value is the device whose friendship and
+ * labels it inherited.
+ */
 export const VIA = 'via/';
 export const DEVICE = 'device/';
 /**
- * Follows a device's name under {@link DEVICE} while another device is too old for one of the user's groups. The list
- * of devices is the only place where release 9ff840f shows a text from this release without joining a group.
+ * The text that a device appends to its name under {@link DEVICE} while another device is too old for one of the user's
+ * groups. The list of devices is the only place where release 9ff840f shows a text from this release without joining a
+ * group.
  */
 export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
-/** For each device that obeys shared blocks and configs, which release 9ff840f does not: the devices that it knows. */
+/**
+ * The key prefix under which a device shows that it obeys shared blocks and configs, which release 9ff840f does not.
+ * The value lists the user's devices that it knows.
+ */
 export const FOLLOWS = 'follows/';
-/** For each device: the ids of the grants that it signed for its last backup, by group id. */
+/**
+ * The key prefix for each device's last backup. The value has the ids of the grants that the device signed for that
+ * backup, by group id.
+ */
 export const BACKUP = 'backup/';
-/** Each backup, by the id of its grant in the device group. */
+/**
+ * The key prefix for the list of all backups. The rest of a key is the id of the backup's grant in the device group.
+ */
 export const BACKUPS = 'backups/';
-/** Each device's read marks, receipts and mutes of each group. */
+/** The key prefix for each device's read marks, receipts and mutes of each group. */
 export const STATE = 'state/';
 export const stateKey = (group: string, device: PeerId | ''): string => `${STATE}${group}/${device}`;
 /** The prefix of values that this device saves locally for {@link DeviceMap.agreed}. They are not replicated. */
@@ -109,8 +124,8 @@ export class DeviceMap {
     for (const [key, value] of all) this.#pending.set(key, value);
     try {
       await this.#group.command((core) => {
-        // Save only on success: a refused event with changes restarts the core, whose updates would repeat this write
-        // at once.
+        // Save `agreed` only if the map accepts the write. A refused event that has saved something restarts the
+        // group's core, whose updates would trigger this write again at once.
         if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {

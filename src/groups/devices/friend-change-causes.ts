@@ -6,10 +6,16 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 
-/** For a new device of a friend: the device whose labels it got. `lost` for a device that the friend removed. */
+/**
+ * Why a friend's device was added or dropped automatically. For a new device, the device whose labels it got. `lost`
+ * for a device that the friend removed.
+ */
 export type FriendChangeCause = PeerId | 'lost';
 
-/** The most causes that wait to be read (our choice). A node without other devices reads none. */
+/**
+ * The most recorded causes that wait for {@link takeCause} (our choice). The limit matters on a node whose user has no
+ * other devices, which never takes them.
+ */
 const MAX_CAUSES = 256;
 const CAUSES = new WeakMap<PalsHandle, Map<PeerId, FriendChangeCause>>();
 

@@ -25,15 +25,20 @@ interface LossPort {
 }
 
 /**
- * A hash that names a group to one friend, who recognises it only as a member. Two friends cannot compare their lists.
+ * A hash that identifies a group to one friend, who can recognise it only as a member of that group. It differs for
+ * each friend, so two friends cannot compare their lists.
  */
 export function groupTag(friend: PeerId, group: string): string {
   return shortHash(new TextEncoder().encode(`hearsay/2 covered group\0${friend}${group}`)).slice(0, 12);
 }
 
-/** Removes the lost devices where the friend cannot. Without the authority, it raises the event `lost-device`. */
+/**
+ * Removes a friend's lost devices from the groups in which the friend cannot. Where this device lacks the authority, it
+ * raises the event `lost-device`.
+ */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
-  // In a covered group, a removal by this device would also end the backup by which the friend is about to return.
+  // Skip the groups in which the friend removes the devices. There, a removal by this device would also end the backup
+  // by which the friend is about to return.
   const uncovered = [...port.directory.groups].filter(
     ([, saved]) => !loss.covered.includes(groupTag(port.our, idOfGroup(saved))),
   );
@@ -45,7 +50,8 @@ async function removeFrom(name: string, { our, running }: LossPort, { lost, insi
   const departures = await group.departures();
   const { members } = group.shell!;
   const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));
-  // A device without a profile in the group may not know of the group.
+  // Leave the removal to the friend only if a remaining device has signed a profile here: one without a profile may not
+  // know of the group.
   const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasProfile(device);
   if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) return;
   const { person } = members.members.get(devices[0]!)!;

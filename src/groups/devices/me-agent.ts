@@ -17,20 +17,21 @@ export const YOUR_DEVICES = 'your-devices';
 const LINK_PATH = '/link';
 /** How long a device link is valid, in ms (our choice: long enough to find the phone). */
 export const LINK_MS: number = 60 * 60 * 1000;
-/** The prefix of the keys under which the agent saves each friend's devices. */
+/** The prefix of the storage keys under which the agent saves each friend's devices. */
 export const FRIEND = 'friend/';
 
 /**
- * The prefixes of the keys of the registers of src/groups/devices/my-trust.ts: of all, and of those for app configs.
+ * The storage key prefixes of the blocks and app configs that `my-trust.ts` replicates: `TRUST` covers both, and
+ * `APP_TRUST` only the app configs.
  */
 export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
 /**
- * The key of a flag that a restore sets, until the other devices have had their chance to send newer blocks and
- * configs.
+ * The storage key of a flag that restoring a backup sets. The flag stays until the user's other devices have had their
+ * chance to send newer blocks and configs.
  */
 export const IS_RESTORED = 'restored';
-/** The key of the saved credentials of the device group. */
+/** The storage key of the credentials of the device group. */
 export const OUR_GROUP = 'group';
 
 /**
@@ -56,22 +57,25 @@ export interface DeviceLinkRequest {
   readonly token: string;
   readonly device: PeerId;
   readonly name: string;
-  /** The newest group protocol version of the device. */
+  /** The newest group protocol version that the new device speaks. */
   readonly speaks: number;
 }
 
 export interface MeAgentPort {
   /**
-   * A device asks to be linked.
+   * Handles a new device's request to be linked.
    * @returns `undefined` if the link is unknown, used or expired
    */
   onLinkRequest(request: DeviceLinkRequest): DeviceLinkAnswer | undefined;
   /**
-   * A peer sends its signed device list.
+   * Handles the signed list of its user's devices that a peer has sent.
    * @returns the effects that save it, or `undefined` if it is not accepted
    */
   onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
-  /** A peer returns statements about the user's devices that this device's list lacked. */
+  /**
+   * Handles the statements about the user's devices that a friend returns because this device's signed device list
+   * lacked them.
+   */
   onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
 }
 
@@ -89,7 +93,7 @@ export function meAgent(port: MeAgentPort): Agent {
       try {
         return (await port.onDeviceList(bowl.src, data, bowl.saved)) ?? refuse('forbidden');
       } catch (error) {
-        // The friend sends the list again on its next connection.
+        // No room for more pals. The friend sends its device list again on its next connection.
         if ((error as HearsayError).code === 'HEARSAY_OVERLOADED') return refuse('full');
         throw error;
       }

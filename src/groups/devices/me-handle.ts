@@ -51,7 +51,10 @@ const PUBLIC_MEMBERS: Readonly<Record<keyof Me, true>> = {
   revoke: true,
 };
 
-/** The key of the user's name as of the last reconciliation with the other devices. */
+/**
+ * The storage key of the user's name as of the last reconciliation with the user's other devices: the base of a
+ * three-way merge.
+ */
 const NAME = 'name';
 
 /** The error for a call that needs a device group when there is none. A refused call must not create one. */
@@ -67,7 +70,10 @@ export class MeHandle implements Me {
   #linking: DeviceLinking | undefined;
   /** The device list of each friend who has sent one, under the id of each device in it. */
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
-  /** Pending while a starting device may lack a block or a config that another one has. Never rejects. */
+  /**
+   * A promise that is pending while this device, at its start, may lack a block or an app config that another of the
+   * user's devices has. Never rejects.
+   */
   learnsTrust: Promise<void> | undefined;
 
   constructor(groups: GroupsPort, { linked, events$, ...more }: MePort) {
@@ -76,7 +82,7 @@ export class MeHandle implements Me {
     this.#port = {
       ...groups,
       ...more,
-      // A getter, since the name may change.
+      // A getter, since the user's name may change while the node runs.
       get name() {
         return groups.name;
       },
@@ -189,7 +195,10 @@ export class MeHandle implements Me {
     return (this.#app.peek(OUR_GROUP) as SavedGroup | undefined)?.creator ?? peer;
   }
 
-  /** Call it after the user has changed a block, or the config of the app with that name. */
+  /**
+   * Replicates a change to the user's other devices. Call it after the user has changed a block, or the config of the
+   * app with that name.
+   */
   trustChanged(what?: BlockChange | string): void {
     this.#linking?.trust.changed(what);
   }
@@ -202,7 +211,7 @@ export class MeHandle implements Me {
     return this.#myDevices?.inside.includes(peer) === true;
   }
 
-  /** Call it before the node closes. */
+  /** Stops the device group and the replication of settings. Call it before the node closes. */
   async close(): Promise<void> {
     this.#devices$.complete();
     this.#linking?.trust.close();

@@ -12,14 +12,14 @@ export interface Device {
   readonly online: boolean;
 }
 
-/** A device that has your link, and wants to be one of yours. */
+/** A device that has opened your link from {@link Me.link}, and wants to be one of yours. */
 export interface Newcomer {
   readonly name: string;
   /** Six digits, such as `123 456`. The new device shows the same, and nobody else's device does. */
   readonly code: string;
 }
 
-/** A group in which `remove` or `revoke` could not end the access. Tell your user of each. */
+/** A group in which `remove` or `revoke` could not end the access of the device or backup. Tell your user of each. */
 export interface StillThere {
   readonly group: string;
   /**

@@ -42,16 +42,21 @@ export interface MyDevicesPort extends RunningPort, MyFriendsPort {
   readonly linked$: Observable<PeerId>;
 }
 
-/** The device group has no messages: its data are in the map, which is held in memory. */
+/**
+ * The minimal message retention for the device group, which has no messages: its data are in its key-value map, which
+ * is held in memory.
+ */
 const RETENTION = { messages: 1, bytes: 1_024 };
 /**
- * One device is enough to admit another one to a group. If it does not, the next device takes over after this time, in
- * ms (our choice: longer than a statement takes to arrive).
+ * How long each of the user's devices waits for the one ahead of it to admit a new device to a group, before it does so
+ * itself, in ms (our choice: longer than a statement takes to arrive).
  */
 const TAKEOVER_DELAY_MS = 2_000;
-/** The longest pause before a failed step is tried again, in ms (our choice). */
+/** The longest pause before a failed reconciliation is tried again, in ms (our choice). */
 const MAX_PAUSE_MS = 300_000;
-/** How long a new device waits for the map and for each group, in ms: as long as a newcomer to a group. */
+/**
+ * How long a new device waits for the device map and for each group's history, in ms: as long as a newcomer to a group.
+ */
 const HISTORY_MS = 5_000;
 
 const short = (device: PeerId): string => device.slice(0, 8);
@@ -71,7 +76,7 @@ export class MyDevices implements OwnDevices {
   #reconciling: Promise<void> = Promise.resolve();
   #isDue = false;
   #isNew: boolean;
-  /** The reconciliations in a row that have failed, or waited for another device. */
+  /** The number of consecutive reconciliations that have failed, or waited for another device. */
   #retries = 0;
   #cancelWait: () => void = () => undefined;
 
@@ -159,8 +164,9 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * For a restored device: resolves once the map has an entry that another device wrote after it learnt of this one, or
-   * after a timeout. Being caught up proves less, since no device offers the map to one that it does not know yet.
+   * For a restored device: resolves once the device map has an entry that another device wrote after it learnt of this
+   * one, or after a timeout. Being caught up proves less, since no device offers the map to one that it does not know
+   * yet.
    */
   async answered(): Promise<void> {
     const { our, clock } = this.#port;
@@ -204,7 +210,8 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * Links a new device. It is admitted to all groups before it learns of them, so it gets everything at once.
+   * Links a new device. The device is admitted to all groups before it learns of them, so members serve it as soon as
+   * it asks.
    * @param speaks the newest group protocol version of the device. It stays out of newer groups
    */
   async admit(device: PeerId, speaks: number): Promise<DeviceWelcome> {
@@ -215,12 +222,12 @@ export class MyDevices implements OwnDevices {
     await Promise.all(
       groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell!, speaks) ? [device] : [])),
     );
-    // Reconcile first, so that the new device finds the user's read marks in the map.
+    // Reconcile first, so that the new device finds the user's read marks in the device map.
     await this.reconciled();
     return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
   }
 
-  /** For a new device: resolves once it has the map and all groups, or after a timeout for each. */
+  /** For a new device: resolves once it has the device map and all groups, or after a timeout for each. */
   async joined(): Promise<void> {
     await this.#handle.joined(HISTORY_MS);
     this.#isNew = false;
@@ -234,7 +241,10 @@ export class MyDevices implements OwnDevices {
     return idOfGroup(group) === idOfGroup(this.#group);
   }
 
-  /** Records that the user leaves a group with these devices. So they do not join it again, and the others hide it. */
+  /**
+   * Records in the device map that the user leaves a group with these devices. So these devices do not join the group
+   * again, and the user's other devices hide it.
+   */
   async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
     const group = this.#port.directory.groups.get(name);
     if (group === undefined || !this.inside.includes(this.#port.our)) return;
@@ -242,7 +252,10 @@ export class MyDevices implements OwnDevices {
     await this.#map.write(Object.fromEntries(keys.map((key) => [key, true])));
   }
 
-  /** Records that this device replaces a private group with another. It rejoins if the group turns out to be shared. */
+  /**
+   * Records in the device map that this device replaces a private group, which has only the user's devices, with
+   * another group. The device rejoins if the replaced group turns out to be shared.
+   */
   async merges(name: string): Promise<void> {
     const { our, directory } = this.#port;
     const group = directory.groups.get(name);
@@ -306,8 +319,8 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * The delay before a retry. It is constant until each device has had its turn, and then doubles: the cause must be a
-   * failure, such as a full disk.
+   * The delay before a retry. It is constant until each of the user's devices has had its turn to act, and then
+   * doubles: by then the cause must be a failure, such as a full disk.
    */
   get #pauseMs(): number {
     return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);
@@ -319,7 +332,7 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * One pass of the reconciliation.
+   * Reconciles this device's name, the user's name, the friends and the groups with the device map, once.
    * @returns `false` if something has failed, or waits for another device
    */
   async #reconcile(): Promise<boolean> {
@@ -332,7 +345,7 @@ export class MyDevices implements OwnDevices {
       [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
     });
     await this.#reconcileName();
-    // A failure with the friends must not hold up the groups.
+    // A failure to reconcile the friends must not keep the groups from being reconciled.
     const [friends] = await Promise.allSettled([this.#friends.reconcile()]);
     return (await this.#groups.reconcile(this.#retries)) && friends.status === 'fulfilled';
   }

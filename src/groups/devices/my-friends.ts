@@ -19,7 +19,7 @@ export interface MyFriendsPort {
   readonly our: PeerId;
   readonly pals: PalsHandle;
   readonly peers: RemoteAgents;
-  /** The wire name of the agent `hearsay/me`. */
+  /** The name by which peers address the agent `hearsay/me` on the network. */
   readonly place: string;
 }
 
@@ -39,13 +39,19 @@ export interface OwnDeviceState {
 /** The user's labels for a friend. */
 type Labels = readonly string[];
 
-/** Values for the map, and for {@link DeviceMap.agreed}. */
+/**
+ * Pending writes: `entries` go to the replicated device map, and `agreed` to the local base of the three-way merge
+ * ({@link DeviceMap.agreed}).
+ */
 interface Writes {
   readonly entries: Record<string, unknown>;
   readonly agreed: Record<string, Labels | undefined>;
 }
 
-/** The prefix under which this device records locally that a friend was dropped, while the map has no room for that. */
+/**
+ * The key prefix under which this device records locally that a friend was dropped, while the device map is too full to
+ * record it.
+ */
 const DROPPED = 'dropped/';
 /** The most connected peers to remember: as many as a node has links (our choice). */
 const MAX_LINKS = 256;
@@ -69,7 +75,7 @@ export class MyFriends {
   }
 
   linked(peer: PeerId): void {
-    // Send a refused list again: the friend may have updated, or added this node.
+    // Send a refused device list again: the friend may have updated, or added this node.
     if (this.#sentLists.get(peer)?.isTaken !== true) this.#sentLists.delete(peer);
     this.#links.delete(peer);
     this.#links.add(peer);
@@ -77,7 +83,7 @@ export class MyFriends {
     if (this.#changes !== undefined) this.#sendDeviceList(peer);
   }
 
-  /** Adds, drops and labels friends as the map says, and writes the user's local changes there. */
+  /** Adds, drops and labels friends as the device map says, and writes the user's local changes there. */
   async reconcile(): Promise<void> {
     const { our, pals } = this.#port;
     const { inside, all } = this.#ours();
@@ -95,7 +101,7 @@ export class MyFriends {
       friends.delete(pal);
       Object.assign(writes.entries, parted(pal as PeerId, cause).entries);
     }
-    // A friend for whom there is no room must not hold up the others.
+    // A friend who cannot be added, because the list of pals is full, must not hold up the others.
     await Promise.allSettled([
       ...devices.map((device) => (inside.includes(device) ? pals.meet(device) : PalsHandle.drop(pals, device))),
       ...Array.from(friends, (pal) => {
@@ -104,13 +110,14 @@ export class MyFriends {
       }),
     ]);
     await this.#map.write(writes.entries, writes.agreed);
-    // Follow changes only now, or this device would tell the others to add a friend whom it still had to drop.
+    // Subscribe to changes of pals only after the first reconciliation, or this device would tell the user's other
+    // devices to add a friend whom it still had to drop.
     this.#changes ??= this.#follow();
     for (const peer of this.#links) this.#sendDeviceList(peer);
   }
 
   /**
-   * Merges one friend's labels three ways.
+   * Merges one friend's local labels with those in the device map, by a three-way merge.
    * @param ours the local labels. `undefined` for a peer who is no friend here
    * @param agreed the labels at the last reconciliation
    */
@@ -128,7 +135,8 @@ export class MyFriends {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // Clear only the tombstones that are here now: one that arrives while this waits for the disk is not overruled.
+    // Clear only the tombstones that are in the device map now, so that one that arrives during the write below stays
+    // in force.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -141,8 +149,9 @@ export class MyFriends {
   }
 
   /**
-   * The devices whose tombstones apply to this friend's device. Its own do not while a device of the user runs release
-   * 9ff840f, which cannot clear one, and so could never add that friend or label again.
+   * The ids whose tombstones in the device map apply to this friend's device: its own, and that of the device whose
+   * labels it inherited. Its own tombstones do not apply while a device of the user runs release 9ff840f, which cannot
+   * clear one, and so could never add that friend or label again.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -184,7 +193,8 @@ export class MyFriends {
         if (isFriend === (type === 'meet')) return;
         const { entries, agreed } =
           type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
-        // `reconcile` records a new friend anyway, but would take a dropped one for an addition by another device.
+        // If the write fails, note a dropped friend locally. `reconcile` would record a new friend anyway, but would
+        // take a dropped one for an addition by another device.
         const forLater = type === 'part' ? { [DROPPED + peer]: cause === undefined ? [] : [cause] } : {};
         this.#map
           .write(entries, agreed)
@@ -196,16 +206,22 @@ export class MyFriends {
     });
   }
 
-  /** Sends a friend the signed device list, unless it has this one. Releases without `hearsay/me` refuse it. */
+  /**
+   * Sends a friend the signed device list, unless the friend was sent the same list before. Releases without
+   * `hearsay/me` refuse it.
+   */
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, place } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
-    // A friend acts on a loss only when it first learns of it, so `covered` has to be right by then.
+    // A friend acts on a lost device only when it first learns of the loss. So send nothing while a removal is being
+    // written, when the list of groups in `covered` could still be wrong.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
-    // A single device sends no list, unless it has revoked a backup, which must not become the friend's friend.
+    // A user with one device sends no list, unless a backup was revoked: the friend must not accept a device that is
+    // restored from that backup.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // A friend needs the covered groups only if a device was lost.
+    // A friend needs `covered`, the groups from which the user's own devices remove a lost one, only if a device was
+    // lost.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
@@ -218,7 +234,8 @@ export class MyFriends {
 }
 
 /**
- * The writes for a device that has become a friend here. Only the user's own action clears tombstones of its labels.
+ * The writes to the device map for a peer that has become a friend on this device. Only the user's own action clears
+ * tombstones of its labels.
  */
 function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): Writes {
   const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
@@ -229,7 +246,8 @@ function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): 
 }
 
 /**
- * The writes for a device that is no friend any more. If the friend lost it, the devices that inherited from it stay.
+ * The writes to the device map for a peer that is no friend any more. If the friend reported that device as lost, no
+ * tombstone is written, so the friend's devices that inherited its labels stay.
  */
 function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };

@@ -31,7 +31,7 @@ export interface MyGroupsPort {
   readonly running: RunningGroups;
 }
 
-/** The part of the device group that the other groups depend on. */
+/** The view that {@link MyGroups} needs of the device group, which is the hidden group of the user's own devices. */
 export interface DeviceGroupView {
   readonly members: MembershipLog;
   /** The user's current devices, without backup keys. */
@@ -47,15 +47,19 @@ export interface OpenedGroup {
   readonly handle: DeviceGroup | undefined;
 }
 
-/** How long to wait for the members of a group before merging a private one into it, in ms: as long as a newcomer. */
+/**
+ * How long to wait for the members of a group before merging a local private group of the same name into it, in ms: as
+ * long as a newcomer waits for the history.
+ */
 const VISIT_MS = 5_000;
 
 /**
- * The map key that is set beside {@link leftKey} if the device gave the group up only because it took it for private.
+ * The key in the device map that is set beside {@link leftKey} if a device left a group only to merge it into another,
+ * believing that nobody but the user was in it.
  */
 export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
 
-/** The most failures that one reconciliation can report for a group. */
+/** The most warnings remembered for each group to suppress repeats: as many as one reconciliation can report. */
 const MAX_REPORTS = 4;
 
 const FAILURES = {
@@ -99,7 +103,7 @@ export class MyGroups {
     return [...new Set([...noted, ...this.#here.keys()])];
   }
 
-  /** The groups in the map that this device is not in, and that `device` may be in. */
+  /** The groups in the device map that this device is not in, and that `device` may be in. */
   elsewhere(device: PeerId): readonly GroupEntry[] {
     const here = this.#here;
     const all = [...groupEntries(this.#map)];
@@ -201,12 +205,13 @@ export class MyGroups {
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // The user did not ask for these groups, so a `left/` entry that came meanwhile stands.
+    // These groups were joined automatically. Mark them as known, or `#reconcileLeft` would take them for a return by
+    // the user, and clear a `left/` entry that came meanwhile.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
     const news = [...here].filter(([id, [, group]]) => !entries.has(id) || isBelow(entries.get(id)!, versionOf(group)));
-    // Admit the other devices before they learn of the group, so that they get everything at once.
+    // Admit the other devices before they learn of the group, so that members serve them as soon as they ask.
     if (others.length > 0)
       await Promise.allSettled(
         news.map(async ([id, [name]]) => this.#reconcileMembers(await this.#open(id, name), id)),
@@ -215,7 +220,8 @@ export class MyGroups {
       const { person = our, replaces } = group;
       return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
     });
-    // An entry holds the group secret, which must not outlive the user's last device in that group.
+    // Delete the entries of groups that all devices have left: an entry holds the group's secret, which must not
+    // outlive the user's last device in that group.
     const over = [...entries].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
     const gone = [...this.#map.all(STATE).keys()]
       .map((key) => key.split('/'))
@@ -232,7 +238,8 @@ export class MyGroups {
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
     const here = this.#here;
-    // A group that is about to be left is here, too, but is not new.
+    // Only a group that is new since the last reconciliation was joined again. One that this device is about to leave
+    // also has a `left/` entry, which must stay.
     const again = [...here.keys()].filter((id) => this.#had?.has(id) === false && this.#hasLeft(id, our));
     await this.#forgetLeft(again);
     this.#had = new Set(here.keys());
@@ -291,7 +298,8 @@ export class MyGroups {
 
   /**
    * Whether the local group of that name may be merged into `other`. The same line of code may have made a group on two
-   * devices. Both must be private, unless the user chose to copy this very group.
+   * devices. Both groups must be private (only the user was ever in them), unless the user chose to copy this very
+   * group.
    */
   async #mayReplace(
     name: string,
@@ -303,8 +311,8 @@ export class MyGroups {
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
     if (!this.#isPrivate(local.shell!) || !this.#devices.members.members.has(other.creator)) return 'no';
-    // Tie-break: the other device then replaces its group with this one. A group with roles never yields to one
-    // without.
+    // Tie-break, so that only one side yields: if the local group wins, the other device replaces its group with it. A
+    // group with roles never yields to one without.
     const isFirst = this.#map.isPublished(groupKey(ours, same)) && idOfGroup(other) > ours;
     if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
@@ -339,7 +347,7 @@ export class MyGroups {
     if (this.#followed.has(handle)) return handle;
     this.#followed.add(handle);
     let grants: unknown;
-    // `people$` also emits for each change of presence.
+    // `people$` also emits for each change of presence, so filter for changes of the members.
     const hasOtherMembers = (): boolean => grants !== (grants = handle.shell!.members.members);
     merge(handle.people$.pipe(filter(hasOtherMembers)), handle.personal.changes$)
       .pipe(takeUntil(this.#closed$))
@@ -348,14 +356,15 @@ export class MyGroups {
   }
 
   /**
-   * Reconciles the members and the personal state of one group.
+   * Reconciles the user's devices in one group, and the user's read marks, receipts and mutes there.
    * @returns `false` if something waits for another device
    */
   async #reconcileGroup(group: DeviceGroup, id: string, retries: number): Promise<boolean> {
     const { our } = this.#port;
-    // Another group has taken the name meanwhile, and the entries for this id say nothing about that one.
+    // Another group has taken this one's local name meanwhile, and the device map's entries for this id do not apply to
+    // it.
     if (!this.#here.has(id)) return false;
-    // The user left with all devices, on another one.
+    // On another device, the user left this group with all devices, so complete the leave here.
     if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
       await group.leave();
       return true;
@@ -368,7 +377,10 @@ export class MyGroups {
     return isDone;
   }
 
-  /** Brings back the devices that gave a group up as private, if the user has invited somebody to it meanwhile. */
+  /**
+   * Makes the user's devices rejoin a group that they left to merge it into another, believing it private, if the user
+   * has invited somebody to it meanwhile.
+   */
   async #recallMerged(shell: GroupShell, id: string): Promise<void> {
     const merged = this.#devices.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
     if (merged.length === 0 || this.#isPrivate(shell)) return;
@@ -398,7 +410,7 @@ export class MyGroups {
     const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
     if (turn > retries) return false;
     const claimed = group.command((core) => {
-      // The log may have grown while this waited for the disk.
+      // Compare again: the membership log may have grown while this command waited for the disk.
       const now = differencesIn(core.members, our, wanted, [], group.protocol);
       for (const device of [...now.missing, ...now.apart])
         if (core.members.mayAdd(true)) core.membership.claim(device, name);

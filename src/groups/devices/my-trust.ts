@@ -36,13 +36,14 @@ export interface MyTrustPort {
   trustChanged(): void;
 }
 
-/** Registers by their keys in the map. */
+/** Blocks and app configs as versioned registers, by their keys in the device map. */
 export type AllTrust = Readonly<Record<string, Registers>>;
 
 /** Blocks are sharded into 256 entries by the first byte of the id, so that a change rewrites few of them. */
 const BLOCKS = `${TRUST}blocked/`;
 /**
- * The unblockings that one entry remembers (our choice: 4,096 in all). A device that missed an older one blocks again.
+ * The most unblocked peers that one shard of the blocks remembers (our choice: 4,096 over all shards). A device that
+ * missed an older unblocking brings the block back.
  */
 const MAX_UNBLOCKED = 16;
 /** The pause after a failure, such as a full disk or map, in ms (our choice). */
@@ -54,9 +55,12 @@ const UNSHARED: AgentEvent = {
 
 export class MyTrust {
   readonly #port: MyTrustPort;
-  /** Apps whose saved config may be newer than their registers. */
+  /** Apps whose saved config may have changed since it was last copied into the replicated registers. */
   readonly #stale: Set<string>;
-  /** Devices that the user has just blocked. Doing so again overrules an unblocking that this device has not seen. */
+  /**
+   * Devices that the user has just blocked. Blocking a blocked device again writes a new version, which overrules an
+   * unblocking that this device has not seen.
+   */
   readonly #justBlocked = new Set<string>();
   #warnings: readonly AgentEvent[] = [];
   #queue: Promise<void> = Promise.resolve();
@@ -74,7 +78,10 @@ export class MyTrust {
     return this.#warnings;
   }
 
-  /** Schedules a reconciliation, after a change of the map, of a block, or of the config of the app with that name. */
+  /**
+   * Schedules a reconciliation, after a change of the device map, of a block, or of the config of the app with that
+   * name.
+   */
   changed(what?: BlockChange | string): void {
     if (typeof what === 'string') this.#stale.add(what);
     else for (const id of what?.devices ?? []) this.#justBlocked[what?.type === 'block' ? 'add' : 'delete'](id);
@@ -87,15 +94,18 @@ export class MyTrust {
   }
 
   /**
-   * Resolves once this device has saved all that it knows.
-   * @param given registers that came with the welcome
-   * @throws HearsayError if the disk takes nothing
+   * Merges the blocks and configs from all sources, and resolves once this device has applied and saved them.
+   * @param given registers that the other device sent when it linked this one
+   * @throws HearsayError if the write to disk fails
    */
   reconciled(given?: unknown): Promise<void> {
     return this.#enqueue(() => this.#reconcile(isRecord(given) ? given : {}));
   }
 
-  /** The registers for a new device's welcome, up to `maxBytes`. Configs come first, and the map brings the rest. */
+  /**
+   * The registers for a new device's welcome, up to `maxBytes`. Configs come first, and the device map brings the rest
+   * later.
+   */
   async forWelcome(maxBytes: number): Promise<AllTrust> {
     await this.reconciled();
     let bytes = 0;
@@ -159,14 +169,14 @@ export class MyTrust {
         if (devices.length > 0) await invites.command({ type, devices });
       }
     } finally {
-      // Configs apply even if there is no room for a block.
+      // App configs apply even if a block failed because the block list is full.
       const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
       await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
     }
     await Promise.all(news.filter(([key]) => key.startsWith(BLOCKS)).map((entry) => save(...entry)));
   }
 
-  /** Reads the configs of the stale apps from the store, because an app need not be running. */
+  /** Reads the configs of the apps in `#stale` from the node's database, because an app need not be running. */
   async #configs(): Promise<AllTrust> {
     const { our, store } = this.#port;
     const apps = [...this.#stale];
@@ -181,7 +191,10 @@ export class MyTrust {
     return found;
   }
 
-  /** The entries in which the user has blocked or unblocked somebody since they were saved. */
+  /**
+   * The shards of the block list in which the user has blocked or unblocked somebody since they were saved, with new
+   * versions for those registers.
+   */
   #blocks(): AllTrust {
     const { our, pals, clock } = this.#port;
     const blocked = new Set([...pals.blocked(), ...this.#justBlocked]);
@@ -219,7 +232,10 @@ export class MyTrust {
   }
 }
 
-/** Merges the copies of one entry. It skips malformed registers, so a broken device cannot stop the others. */
+/**
+ * Merges all copies of one app's config, or of one shard of the blocks. It skips malformed registers, so a broken
+ * device cannot stop the others.
+ */
 function mergedAt(key: string, copies: readonly unknown[]): Registers {
   const isBlocks = key.startsWith(BLOCKS);
   const isValid = ([name, register]: readonly [string, unknown]): boolean =>

@@ -28,7 +28,8 @@ interface BackupEntry {
 }
 
 /**
- * The most backups of one device whose grants stay listed in the map (our choice: each takes 70 bytes for each group).
+ * The most backups of one device whose grants stay listed in the device map (our choice: each takes 70 bytes for each
+ * group).
  */
 const MAX_DETAILED = 32;
 
@@ -39,7 +40,7 @@ export class Revocation {
     this.#port = port;
   }
 
-  /** Lists a new backup of this device in the map. No other device can see its grants before it is restored. */
+  /** Lists a new backup of this device in the device map. No other device can see its grants before it is restored. */
   async recordBackup(grants: BackupGrants, atMs: number): Promise<void> {
     const { our, map, id } = this.#port;
     const ours = [...this.#entries].filter(([, { by, grants: known }]) => by === our && known !== undefined);
@@ -68,7 +69,9 @@ export class Revocation {
       .sort((a, b) => (b.atMs ?? 0) - (a.atMs ?? 0));
   }
 
-  /** The map entries of this device's backups that still work, for the device group that it is about to join. */
+  /**
+   * The device map's entries for this device's backups that still work, for the device group that it is about to join.
+   */
   get backupEntries(): Readonly<Record<string, unknown>> {
     const { our, map } = this.#port;
     const noted = this.#entries;
@@ -82,7 +85,8 @@ export class Revocation {
   }
 
   /**
-   * All backups in the map. Releases up to data format 5 listed only the last backup of each device, without a time.
+   * All backups in the device map. Releases up to data format 5 listed only the last backup of each device, without a
+   * time.
    */
   get #entries(): ReadonlyMap<string, BackupEntry> {
     const { map, id } = this.#port;
@@ -130,11 +134,12 @@ export class Revocation {
     const grant = grants?.[id];
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
-    // A restored backup has published all its grants, and a full entry lists them. Otherwise they are unknown.
+    // The backup's grant cannot be revoked if it is unknown. Only a restore publishes a backup's grants, and the device
+    // map no longer lists those of this backup.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
     if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
-    // Without a grant, rotate: a group that is newer than the backup has its group secret in the map, which the
-    // backup's key can decrypt.
+    // Rotate the group key even if the backup has no grant here: a group that is newer than the backup has its secret
+    // in the device map, which the backup can decrypt.
     return handle
       .command(({ membership }) =>
         grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
@@ -152,7 +157,8 @@ export class Revocation {
     const open = all.flatMap((group) => (group.handle?.shell!.members.isIn(lost) === true ? group.handle : []));
     await this.#catchUp([handle, ...open], lost, isUrgent);
     const { members } = handle.shell!;
-    // The holder of a restored device probably also has the backup that it was restored from, so that ends, too.
+    // The holder of a restored device probably also has the backup that it was restored from, so that backup's spare
+    // key is removed, too.
     const origins = members.grants.flatMap(({ device, under }) => (device === lost && under ? under.device : []));
     const devices = [lost, ...origins.filter((device) => members.isSpare(device))];
     const elsewhere = groups.elsewhere(lost).map(({ name }) => stillThere(name, 'not-in-group', [lost]));
@@ -160,7 +166,8 @@ export class Revocation {
       // The lost device's map entries stop counting, so this device writes the needed ones again as its own.
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, map.backupGrantsOf([lost], id));
-      // A thief may have filled the map, and that must not stop the removal.
+      // Write each kind of entry separately and tolerate failure: a thief may have filled the device map, and that must
+      // not stop the removal.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
     });
@@ -174,8 +181,8 @@ export class Revocation {
     const left = (): readonly PeerId[] =>
       withDependentDevices(handle.shell!.members, ownDevices, lost, map.backupGrantsOf(lost, id));
     try {
-      // Group protocol v1 protects the first device. If only the user's devices are members, upgrading affects nobody
-      // else.
+      // In group protocol v1, a person's first device cannot be removed by the later ones. So upgrade to v2 if only the
+      // user's devices are members, since that affects nobody else.
       const isProtected = left().some((device) => !handle.shell!.members.mayRemove(device));
       if (isProtected && handle.isOnlyOf([...ownDevices.members.keys()])) await handle.renew();
       await groups.removeFrom(handle, id, lost);
@@ -193,7 +200,7 @@ export class Revocation {
 
   /**
    * Catches up on the last messages and invites of a lost device.
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless it is urgent
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless `isUrgent`
    */
   async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
     const unheard = await Promise.all(

@@ -34,9 +34,15 @@ export interface KnownDevices extends SignedDeviceList {
 }
 
 const NAME_BYTES = 32;
-/** The most statements in a list: more than 32 devices need in a lifetime. Each new one costs a signature check. */
+/**
+ * The most statements in a signed device list: more than a person with 32 devices ever needs. Each new one costs a
+ * signature check.
+ */
 const MAX_STATEMENTS = 128;
-/** The most groups that a friend can name as covered (our choice: 13 KiB). */
+/**
+ * The most groups that a friend can list in `covered`: groups from which the friend's own devices remove a lost device
+ * (our choice: 13 KiB).
+ */
 export const MAX_COVERED = 1_024;
 
 const shape = z.object({
@@ -55,7 +61,7 @@ function typeOf(signed: Uint8Array): string {
 }
 
 /**
- * Makes the list that friends get.
+ * Makes the signed list of the user's devices that friends get.
  * @param statements the membership log of the device group
  */
 export function signedDeviceList(group: GroupCredentials, statements: readonly Uint8Array[]): SignedDeviceList {
@@ -66,8 +72,8 @@ export function signedDeviceList(group: GroupCredentials, statements: readonly U
 
 /**
  * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only changes
- * since the last list apply, so the user can drop one of them. The devices of a blocked person are followed, too,
- * friend or not.
+ * since the last list apply, so the user can drop one of them. The list of a blocked person, friend or not, is saved,
+ * too, so that the block covers all their devices.
  * @param learn called before pals change, since all devices of a friend count as one person
  * @param remove ends the access of newly lost devices to this node's groups
  * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is neither a friend nor
@@ -104,12 +110,14 @@ export async function receiveDeviceList(
   const removing = isLoss ? remove({ lost, inside, covered }) : undefined;
   await Promise.allSettled([removing]);
   learn(known);
-  // The block must not end with the device that it names.
+  // If a blocked device was removed, block the sender of the list: the person must not escape a block by replacing the
+  // device.
   if (lost.some((device) => blocked.has(device) && before?.inside.includes(device) === true)) await pals.block(peer);
   if (friend === undefined) return [key, known];
   const added = inside.filter((device) => before?.inside.includes(device) !== true);
   await changeDevices(pals, friend, lost, added);
-  // If a group failed, nothing is saved, and the friend sends the list again on its next connection.
+  // If the removal from a group failed, this throws: nothing is saved, and the friend sends the list again on its next
+  // connection.
   await removing;
   return [key, known];
 }
@@ -122,7 +130,7 @@ async function changeDevices(
 ): Promise<void> {
   const targets = new Set(pals.targets());
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
-  // Drop first, so that a lost device goes even if there is no room for new ones.
+  // Drop first, so that a lost device goes even if the list of pals has no room for new ones.
   for (const device of lost.filter((one) => targets.has(one))) {
     noteCause(pals, device, 'lost');
     await PalsHandle.drop(pals, device);
@@ -161,7 +169,7 @@ export function isRemoval(signed: Uint8Array): boolean {
 }
 
 /**
- * Verifies and evaluates a list.
+ * Verifies a peer's signed device list, and evaluates it together with the statements known from its earlier lists.
  * @returns `undefined` if a signature is invalid, or the peer is not a current device
  */
 function devicesIn(
@@ -184,7 +192,8 @@ function devicesIn(
     (member) => member.person === person && !members.isSpare(member.device),
   );
   if (!members.isIn(peer)) return undefined;
-  // The grant of a device stops counting if a removal of its signer does not keep it.
+  // A device that was listed before also counts as removed if its grant stopped counting, because a removal of the
+  // grant's signer does not keep that grant.
   const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.members.has(one));
   return {
     creator,

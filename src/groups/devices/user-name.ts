@@ -9,7 +9,7 @@ import type { Store } from '../../store/store.ts';
 const KEY = 'name';
 
 /**
- * Reads the name that applies.
+ * Reads the user's name: the saved one, unless the app now gives another name than when that one was saved.
  * @param given the name from the app
  * @returns `undefined` if there is none
  */

@@ -53,7 +53,10 @@ async function seenBy(store: Store, name: string): Promise<readonly Remembered[]
   return seen;
 }
 
-/** Leaves out the rumors that wait for a proxy: only this device may pass them on, or they would be published twice. */
+/**
+ * Converts an app's saved state for a backup. It leaves out the rumors that are held for proxy passing: only this
+ * device may pass them on, or they would be published twice.
+ */
 function backedUp(name: string, state: SavedAgent, remembered: readonly Remembered[], our: PeerId): BackedUpApp {
   const saved = new Map(state.saved);
   const all = [...remembered];
@@ -64,7 +67,8 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
     const isHandled = (dataIn(value) as { readonly delivered?: unknown } | undefined)?.delivered === true;
     if (isHandled) all.push({ id, hops: 0, delivered: true, relayed: false });
   }
-  // Saves the config's versions, or the restored device would take an unversioned choice for one of its own.
+  // Save the version of each config setting. Otherwise the restored device would take a setting without a version for
+  // one that it made itself.
   const versions = versionsOf(choicesIn((key) => dataIn(saved.get(key)), our));
   if (saved.has(CONFIG_PATH)) saved.set(VERSIONS_KEY, encodePayload(versions));
   const seen = new Uint8Array(all.length * SEEN_BYTES);
@@ -75,7 +79,7 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
   return { name, saved: [...saved], timers: [...state.timers].filter(([wire]) => !isReserved(wire)), seen };
 }
 
-/** The store changes that restore an app. An existing config stays, and is merged with that of the backup later. */
+/** The database changes that restore an app. An existing config stays, and is merged with that of the backup later. */
 export async function changesOf(store: Store, { name, saved, timers, seen }: BackedUpApp): Promise<EventChanges> {
   const [config] = await store.readValues(name, [CONFIG_PATH]);
   const remember = Array.from({ length: Math.floor(seen.length / SEEN_BYTES) }, (_, i) => ({
@@ -96,8 +100,8 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
 }
 
 /**
- * The backup's segments of calls replace those that a replicated object has here, so this saves the calls of the
- * replaced segments as single values.
+ * Preserves the local calls of a logged object during a restore. The backup's segments (batches of logged calls)
+ * replace the local ones, so local calls that the backup lacks are saved as single values.
  */
 async function unpackedCalls(
   store: Store,

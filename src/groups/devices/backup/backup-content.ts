@@ -1,6 +1,6 @@
 /**
  * The content of a backup: the saved values of groups and apps, friends, blocks, and the user's own files
- * (docs/protocol/backup.md). All of it is read from the store and written to it, so no group has to run.
+ * (docs/protocol/backup.md). All of it is read from the node's database and written to it, so no group has to run.
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../../attachments/backed-up-files.ts';
@@ -27,7 +27,7 @@ import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import type { BackedUpApp } from './backup-apps.ts';
 import { ME } from '../me-agent.ts';
 
-/** The store and the identity of a node, which does not have to run. */
+/** The database and the identity of a node, which does not have to run. */
 export interface NodeOnDisk {
   readonly store: Store;
   readonly identity: Identity;
@@ -48,7 +48,7 @@ export interface BackupContent {
   readonly name: string | null;
   /** The seed of the spare key, which admits the restored device. */
   readonly spare: Uint8Array;
-  /** The saved values of the directory, of `node.me` and of each group, by agent name. */
+  /** The saved values of the `groups` agent, of `node.me` and of each group, by agent name. */
   readonly saved: Readonly<Record<string, EncodedValues>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
@@ -58,8 +58,9 @@ export interface BackupContent {
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
   /**
-   * The registers that `node.me` has saved. They are not in `saved`, since release 9ff840f would restore them without
-   * the blocks, which looks like unblocking after an update.
+   * The blocks and app configs that `node.me` replicates between the user's devices, as versioned registers. They are
+   * not in `saved`, since release 9ff840f would restore them without the blocks, which looks like unblocking after an
+   * update.
    */
   readonly trust?: EncodedValues | undefined;
 }
@@ -97,8 +98,8 @@ const content = z.object({
 const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_PROTOCOL)), content });
 
 /**
- * Encodes the content. Release 9ff840f would run a v3 group as v2, and leaving the group out would lose it silently. So
- * content with such a group has a form that makes that release ask for an update.
+ * Encodes a backup's content. Release 9ff840f would run a v3 group as v2, and leaving the group out would lose it
+ * silently. So content with such a group has a form that makes that release ask for an update.
  */
 export function payloadOf(all: BackupContent): Uint8Array {
   const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
@@ -106,7 +107,7 @@ export function payloadOf(all: BackupContent): Uint8Array {
 }
 
 /**
- * Decodes the content.
+ * Decodes a backup's content.
  * @returns `undefined` if a newer release wrote it in an unknown form
  */
 export function contentOf(payload: Uint8Array): BackupContent | undefined {
@@ -114,10 +115,10 @@ export function contentOf(payload: Uint8Array): BackupContent | undefined {
   return withNewerGroups.safeParse(data).data?.content ?? content.safeParse(data).data;
 }
 
-/** The agents that save lists of groups: the directory, and `node.me` for the device group, which no app sees. */
+/** The agents that save lists of groups: `groups`, and `node.me` for the device group, which no app sees. */
 export const GROUP_LISTS: readonly string[] = [GROUPS, ME];
 
-/** The groups in one of the {@link GROUP_LISTS}, by their keys there. */
+/** The groups in one of the {@link GROUP_LISTS}, by their storage keys there. */
 export function groupsIn(list: EncodedValues = {}): readonly (readonly [key: string, group: SavedGroup])[] {
   return Object.entries(list).flatMap(([key, value]) => {
     const group = dataIn(value);
@@ -132,14 +133,14 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
     name,
     Object.fromEntries((await store.readAgent(name))?.saved ?? []),
   ];
-  // Leave out pending leaves: only this device may deliver its goodbye.
+  // Leave out the groups that this device has left and whose members lack its goodbye: only this device may deliver it.
   const lists = (await Promise.all(GROUP_LISTS.map(read))).map(
     ([name, list]) =>
       [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(PENDING_LEAVE)))] as const,
   );
   for (const [, list] of lists)
     for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
-  // A predecessor may have messages that have yet to be copied into the group that replaces it.
+  // Also back up a group that another one replaces (`before`): it may have messages that have yet to be copied.
   const topics = lists
     .flatMap(([, list]) => groupsIn(list))
     .flatMap(([, group]) => [group, ...(group.before === undefined ? [] : [group.before])]);
@@ -169,7 +170,8 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
 
 /**
  * The address book for a backup, with this device in it. It has to be useful in a year, and signed address records last
- * only two days. So friends' addresses are saved as ones that worked: a dialler checks the peer id anyway.
+ * only two days. So friends' addresses are saved as addresses that were dialled successfully, which need no signature:
+ * a dialler checks the peer id anyway.
  * @param reader the device that will use the book
  */
 export async function readAddressBook(
@@ -192,7 +194,7 @@ export async function readAddressBook(
   return book.toBytes();
 }
 
-/** Writes restored content to the store, in one commit. */
+/** Writes restored content to the node's database, in one commit. */
 export async function writeContent(
   device: NodeOnDisk,
   { saved, pals, book, blocked = [] }: Omit<BackupContent, 'name' | 'spare' | 'files' | 'apps'>,

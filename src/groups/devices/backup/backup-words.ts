@@ -6,7 +6,10 @@ import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { lazily } from '../../../base/util/lazy-import.ts';
 
-/** Six words have 66 bits. With 100 cores and half a second for each guess, trying all takes ten billion years. */
+/**
+ * The number of words in a passphrase. Six have 66 bits of entropy. With 100 cores and half a second for each guess,
+ * trying all takes ten billion years.
+ */
 const COUNT = 6;
 const ORDINALS = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'];
 

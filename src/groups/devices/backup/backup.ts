@@ -53,20 +53,20 @@ export interface Backup {
 
 export interface MadeBackup extends Required<Backup> {
   /**
-   * The ids of the spare key's grants, by group id. No member has seen them, so a removal of this device has to keep
-   * them by id, or the backup ends, too.
+   * The ids of the spare key's grants, by group id. No member has seen them, so a removal of this device has to list
+   * their ids in its `keeps`, or the backup stops working, too.
    */
   readonly unseen: BackupGrants;
 }
 
 export type BackupGrants = Readonly<Record<string, string>>;
 
-/** The store's meta key for the hash of the backup from which this device was restored. */
+/** The database's metadata key for the hash of the backup from which this device was restored. */
 const RESTORED_FROM_KEY = 'backup';
 const MEMBERSHIP_LOG_KEY = 'roll';
 /** The name in a spare key's grants, which no app shows. */
 const SPARE_KEY_NAME = 'backup';
-/** Saved values of a group that belong to one device, and so are not restored. */
+/** The storage keys of a group's saved values that belong to one device, and so are not restored. */
 const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_EPHEMERAL, MAILBOX_SECRET];
 
 /**
@@ -121,8 +121,8 @@ function onDisk(saved: BackupContent['saved'], our: PeerId): readonly GroupOnDis
 }
 
 /**
- * Makes a node that has not started yet a new device of the person who made the backup. If this file made it already,
- * nothing happens.
+ * Makes a node that has not started yet a new device of the person who made the backup. If the node was restored from
+ * this file already, nothing happens.
  * @param given the name that the app gives its user
  * @throws HearsayError `HEARSAY_BAD_BACKUP`, `HEARSAY_STORE_FAILED`, `HEARSAY_BAD_CONFIG` if the node has groups or
  *   friends of its own
@@ -146,7 +146,8 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
   const spare = identityFromSeed(content.spare);
   await loadRules(content.saved);
   const { saved } = withDevice(content.saved, spare, identity, given ?? name ?? SPARE_KEY_NAME, device);
-  // Files go ahead of the commit: after a crash or a full disk, the next start repeats the whole restore.
+  // Write the files before the database commit that marks the restore as done: after a crash or a full disk, the next
+  // start repeats the whole restore.
   if (dir !== undefined) await writeOwnFiles(dir, content.files ?? []);
   const apps = await Promise.all((content.apps ?? []).map((app) => changesOf(store, app)));
   for (const { agent } of apps) markApp(store, agent);

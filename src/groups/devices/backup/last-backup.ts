@@ -2,7 +2,7 @@
 import { dataIn } from '../../../marks/payload.ts';
 import type { NodeOnDisk } from './backup-content.ts';
 
-/** The store's meta key for the time of the last backup, in ms since 1970. */
+/** The database's metadata key for the time of the last backup, in ms since 1970. */
 export const LAST_BACKUP_KEY = 'backed-up';
 
 /** When the device made its last backup. */
