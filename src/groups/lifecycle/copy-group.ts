@@ -10,7 +10,9 @@ import type { GroupUpdate } from '../core/updates.ts';
 import { protocolOf } from '../protocol.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/** The key under which a group records which group it has copied. It is saved in the same commit as the copy. */
+/**
+ * The storage key under which a group records which group it has copied. It is saved in the same commit as the copy.
+ */
 const COPIED = 'copied';
 
 /** Copies everything from one running group to another. It does so exactly once, even if the node crashes meanwhile. */
@@ -20,7 +22,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   if (to.succeeds(from)) {
     if (!isCopied) await to.adopt(from, note);
     if (!protocolOf(from).isUpgradable) return;
-    // Open documents would carry changes both ways, past the removals and roles of v3.
+    // Stop sharing documents in the earlier topics: they would carry changes between those and the upgraded group,
+    // bypassing the removals and roles of v3.
     await Promise.all([from.command((core) => core.unshareAll()), from.commandEarlier((core) => core.unshareAll())]);
   }
   if (isCopied || to.succeeds(from)) return;
@@ -34,15 +37,17 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     ({ author, number, data, at, changes: changed, signed, takeBack, origin = hashOfMessage(signed) }) => {
       const last = changes.latest([idOf(author, number), origin], () => true);
       if (changed !== undefined) return [];
-      // Another device, or a restored backup, may have the message and not its take-back.
+      // Copy the take-back of a deleted message: another device, or a restored backup, may have the message without it,
+      // and copy the message.
       if (takeBack !== undefined || (last !== undefined && isFinal(last)))
         return protocolOf(to).hasEdits ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
     },
   );
-  // The source may itself have replaced a group, whose copies are still pending.
+  // The source group may itself have replaced a group, whose copied messages have yet to be signed. Carry those over,
+  // too.
   const waiting = pendingCopiesIn(from);
-  // App entries carry their own ids, by which readers skip a second copy.
+  // App entries carry their own ids, by which receivers skip a second copy.
   const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
   const all = [...waiting.map(({ key: _key, ...rest }) => rest), ...texts, ...calls];
   const values = {

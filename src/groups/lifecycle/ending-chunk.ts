@@ -1,5 +1,5 @@
 /** The code-splitting entry for groups that end: one that was left offline, or that another one replaces. */
 export { PendingLeaves } from './pending-leaves.ts';
-// With this, bundlers keep the code that both entries share in one chunk.
+// Re-exporting from `group-chunk.ts` makes bundlers keep the code that this entry shares with it in one chunk.
 export { runGroup } from '../group-chunk.ts';
 export { Predecessors } from './predecessors.ts';

@@ -6,7 +6,10 @@ import type { PeerId } from '../../base/ids.ts';
 import { after } from '../api/timer.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 
-/** Members first fetch the goodbye, and then ask for the last messages within this time, in ms (our choice). */
+/**
+ * How long a group must be quiet before a goodbye counts as delivered, in ms (our choice). Members first fetch the
+ * goodbye, and then ask for the last messages within this time.
+ */
 const QUIET_MS = 250;
 
 /**
@@ -22,7 +25,7 @@ export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   });
 }
 
-/** Emits whether a member or a keeper has this device's goodbye, once the group has been quiet for {@link QUIET_MS}. */
+/** Emits who has this device's goodbye, `member` or `keeper`, once the group has been quiet for {@link QUIET_MS}. */
 export function goodbyeDelivered$(shell: GroupShell, clock: Clock): Observable<'member' | 'keeper'> {
   return shell.updates$.pipe(
     filter(({ type }) => type === 'all' || type === 'sync' || type === 'keepers' || type === 'people'),

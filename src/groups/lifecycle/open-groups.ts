@@ -4,7 +4,7 @@
  */
 import type { GroupHandle } from '../api/group-handle.ts';
 
-// Callers know what the messages of their group are.
+// The message type is `any`, since each caller knows the type of its own group's messages.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyHandle = GroupHandle<any>;
 
@@ -25,18 +25,18 @@ export class OpenGroups {
     return [...this.#entries.values()].flatMap(({ handle }) => handle ?? []);
   }
 
-  /** Whether a group of that name is open or opening. If it is closing, the answer comes after that. */
+  /** Whether a group of that name is open or opening. If it is closing, the answer comes once the close has settled. */
   async has(name: string): Promise<boolean> {
     await this.closed(name);
     return this.#entries.has(name);
   }
 
-  /** Resolves once that group has closed, or failed to. `undefined` unless it closes now. */
+  /** Resolves once the group of that name has closed, or failed to. `undefined` unless the group is closing. */
   closed(name: string): Promise<unknown> | undefined {
     return this.#entries.get(name)?.closing?.catch(() => undefined);
   }
 
-  /** Whether that group has closed, or closes now. */
+  /** Whether the handle's group has closed, or is closing. */
   isEnding(handle: AnyHandle): boolean {
     return handle.isClosed || this.#closing.has(handle);
   }
@@ -59,7 +59,7 @@ export class OpenGroups {
 
   /**
    * Registers the group that all callers get under this name from now on.
-   * @param handle if it is known already
+   * @param handle the handle that `opened` will yield, if it is known already
    */
   set(name: string, opened: Promise<AnyHandle>, handle?: AnyHandle): Promise<AnyHandle> {
     const entry: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
@@ -83,7 +83,7 @@ export class OpenGroups {
     this.#closing.set(handle, closing);
     if (entry !== undefined) entry.closing = closing;
     const over = (): void => {
-      // A `close` may follow a `leave` that fails.
+      // A `close` may have begun after a `leave` that then failed. The later operation does the cleanup.
       if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
       if (!handle.isClosed) this.#closing.delete(handle);
       if (entry === undefined) return;
@@ -93,7 +93,7 @@ export class OpenGroups {
     closing.then(over, over);
   }
 
-  /** Deletes only this entry: by now, another group may have the name. */
+  /** Unregisters the name only if it still maps to this entry: by now, another group may have the name. */
   #forget(name: string, entry: OpenGroup): void {
     if (this.#entries.get(name) === entry) this.#entries.delete(name);
   }

@@ -1,15 +1,16 @@
 /**
- * Pending copies: messages of a private group that wait in the group which replaced it. Shared data are copied in one
- * commit. Messages are signed for one group, so they wait until `send-pending-copies.ts` can sign them again.
+ * Pending copies: messages of a private group (in which the user wrote alone) that wait in the group which replaced it.
+ * Shared data are copied in one commit. Messages are signed for one group, so they wait until `send-pending-copies.ts`
+ * can sign them again.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { PendingMessage } from '../history/history.ts';
 
-/** The prefix of the keys under which pending copies are saved. */
+/** The prefix of the storage keys of messages that were copied from a replaced group, and wait to be signed again. */
 export const PENDING_COPY_PREFIX = 'waiting/';
 
-/** The pending copies of a group, in order. */
+/** The messages that were copied into this group and wait to be signed again, in order. */
 export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly PendingMessage[] {
   const values = Object.entries(
     group.saved(PENDING_COPY_PREFIX) as Readonly<Record<string, Omit<PendingMessage, 'key'>>>,

@@ -36,7 +36,10 @@ export class PendingLeaves {
     this.#port = port;
   }
 
-  /** Starts the saved pending leaves that do not run yet, and deletes those that the directory has given up. */
+  /**
+   * Starts the saved pending leaves that do not run yet, and deletes the groups of the oldest ones beyond
+   * `MAX_PENDING_LEAVES`.
+   */
   resume(): void {
     for (const { group, isGivenUp } of this.#port.directory.pendingLeaves) {
       const id = idOfGroup(group);
@@ -46,8 +49,8 @@ export class PendingLeaves {
   }
 
   /**
-   * Waits until the leave from that group is complete.
-   * @returns `false` if it is still pending after that time
+   * Waits until a member of the group with this id has this device's goodbye, and the group's data are deleted.
+   * @returns `false` if the leave is still pending after `withinMs`
    */
   async ended(id: string, withinMs: number): Promise<boolean> {
     const pending = this.#running.get(id);
@@ -63,7 +66,7 @@ export class PendingLeaves {
   #begin(id: string, group: SavedGroup): PendingLeave {
     const giveUp = new ReplaySubject<boolean>(1);
     const forget = (): void => void this.#running.delete(id);
-    // After a failure the entry stays on disk, and the next `resume` tries again.
+    // After a failure the pending leave stays on disk, and the next `resume` tries again.
     const pending = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
     this.#running.set(id, pending);
     return pending;
@@ -85,7 +88,8 @@ export class PendingLeaves {
         firstValueFrom(merge(giveUp$, goodbyeDelivered$(shell, clock).pipe(filter((taker) => takers.includes(taker)))));
       let end = await endOf('member', 'keeper');
       if (end === 'keeper') {
-        // The members may never ask that keeper, so the goodbye stays.
+        // A keeper has everything, so delete the messages. Members may never ask that keeper, so go on offering the
+        // goodbye until a member has it.
         await shell.command((core) => core.setRetention({ messages: 0, bytes: 0 }));
         end = await endOf('member');
       }

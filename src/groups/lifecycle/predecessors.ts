@@ -1,4 +1,7 @@
-/** Runs the predecessors of a group, which it replaces, until it has all their content, and then deletes them. */
+/**
+ * Runs the predecessors of a group (the groups or earlier topics that it replaces) until the group has all their
+ * content, and then deletes them.
+ */
 import { copyGroup } from './copy-group.ts';
 import { topicOf } from '../keys/credentials.ts';
 import type { Predecessor } from '../invites/directory-agent.ts';
@@ -30,7 +33,7 @@ export class Predecessors {
       throw error;
     }
     await handle.followShell(app);
-    // If the node stops meanwhile, the next start repeats this.
+    // Delete the predecessor in the background. If the node stops meanwhile, the next start repeats the deletion.
     this.#forget(old, app).catch(() => undefined);
   }
 
@@ -46,8 +49,8 @@ export class Predecessors {
   }
 
   /**
-   * Deletes a predecessor once it is not needed. Nobody may await this: it can begin while the directory admits a
-   * newcomer.
+   * Deletes a predecessor once it is not needed. Awaiting this could deadlock: it writes through the `groups` agent,
+   * and can begin while that agent is busy admitting a newcomer.
    */
   async #forget(old: GroupShell, app: GroupShell): Promise<void> {
     if (app.succeeds(old)) {
@@ -64,7 +67,7 @@ export class Predecessors {
   }
 }
 
-/** The predecessors that are newer than the one with that topic. */
+/** Cuts a chain of predecessors: returns those that are newer than the one with this topic. */
 function without(topic: string, { before, ...group }: Predecessor): Predecessor | undefined {
   if (topicOf(group) === topic) return undefined;
   const rest = before && without(topic, before);

@@ -24,10 +24,11 @@ import { OpenGroups } from './open-groups.ts';
 import type { AnyHandle } from './open-groups.ts';
 import { noGroupError } from '../api/refusal-errors.ts';
 
-/** Loads the code of groups. Call it before changing anything, since a page's host may be unreachable. */
+/** Loads the code of groups. Call it before changing anything, since in a browser the download can fail. */
 const load = /* @__PURE__ */ lazily(async () => {
   const code = await import('../group-chunk.ts');
-  // If the code is local, load the rare calls now, so that leaving and removing never wait for their code.
+  // If the code needs no download, also load the rarely used group methods now, so that leaving and removing never wait
+  // for their code.
   if (isCodeLocal) await code.loadRareCalls();
   return code;
 });
@@ -65,7 +66,10 @@ export class RunningGroups {
   readonly #directory: Directory;
   readonly #makeLink: MakeLink;
   readonly #open = new OpenGroups();
-  /** Groups that the node opened itself, and not for the app. They retain everything until the app sets a retention. */
+  /**
+   * Groups that the node opened itself, and not for the app. They prune messages only at the node's own byte limit,
+   * until the app sets a retention.
+   */
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
   /** The {@link visit}s in progress, by topic. */
@@ -75,12 +79,12 @@ export class RunningGroups {
   /** The {@link upgrade}s in progress, by local name. */
   readonly #upgrades = new Map<string, Promise<unknown>>();
   #pendingLeaves: PendingLeaves | undefined;
-  /** Set by `node.me` once this device has others, or a backup. */
+  /** Set by `node.me` once the user has other devices, or a backup. */
   own: OwnDevices | undefined;
   readonly #opened = new Subject<AnyHandle>();
   /** Emits each handle once it is attached to a running group. */
   readonly opened$: Observable<AnyHandle> = this.#opened.asObservable();
-  /** Emits the handle of each group whose link the user has just accepted. */
+  /** Emits the handle of each group whose invite link the user has just accepted. */
   readonly accepted$: Subject<AnyHandle> = new Subject<AnyHandle>();
 
   /** @param makeLink makes a link that any member can honour */
@@ -119,15 +123,18 @@ export class RunningGroups {
   }
 
   /**
-   * Waits until a member has this device's goodbye from that group.
-   * @returns `false` if none has it by then
+   * Waits until a member has this device's goodbye from the group with this id.
+   * @returns `false` if no member has it within `withinMs`
    */
   async pendingLeaveEnded(id: string, withinMs: number): Promise<boolean> {
     await this.resumePendingLeaves();
     return (await this.#pendingLeaves?.ended(id, withinMs)) ?? true;
   }
 
-  /** Runs a group that has no local name yet, for as long as `look` takes. It can only be opened after that. */
+  /**
+   * Runs a group that has no local name yet, for as long as `look` takes. Opening the same group waits until the visit
+   * is over.
+   */
   visit<T>(group: SavedGroup, look: (shell: GroupShell) => Promise<T>): Promise<T> {
     const topic = topicOf(group);
     const visit = async (): Promise<T> => {
@@ -143,7 +150,9 @@ export class RunningGroups {
     return visiting;
   }
 
-  /** Serialises the saving of a new group by id, since a link and another device of the user may both bring it. */
+  /**
+   * Serialises the saving of a new group by id, since an invite link and another device of the user may both bring it.
+   */
   async enter<T>(id: string, save: () => Promise<T>): Promise<T> {
     while (this.#entering.has(id)) await this.#entering.get(id);
     const saved = save().finally(() => this.#entering.delete(id));
@@ -163,7 +172,7 @@ export class RunningGroups {
     return (await this.#open.has(name)) || this.#directory.groups.has(name);
   }
 
-  /** Whether that group has closed, or closes now. */
+  /** Whether the handle's group has closed, or is closing. */
   isEnding(handle: AnyHandle): boolean {
     return this.#open.isEnding(handle);
   }
@@ -181,7 +190,10 @@ export class RunningGroups {
     return handle;
   }
 
-  /** Opens an existing group for the node's own work, such as admitting a newcomer. It prunes no messages by that. */
+  /**
+   * Opens an existing group for the node's own work, such as admitting a newcomer. It applies the widest retention, so
+   * that opening prunes no messages that the app may want.
+   */
   async openForFriends(name: string): Promise<AnyHandle> {
     // If the group was left, a failing open must not occupy its name: the app may be creating a new group under it.
     const closed = this.#open.closed(name);
@@ -197,8 +209,8 @@ export class RunningGroups {
   }
 
   /**
-   * Saves a joined group under this name, and opens it. If a private group has the name, its content is copied over:
-   * the same line of code may have created it before the link was there.
+   * Saves a joined group under this name, and opens it. If a group in which the user wrote alone has the name, its
+   * content is copied over: the app may have created that group before it had the invite link.
    */
   async replace(name: string, group: SavedGroup, keep: Retention): Promise<AnyHandle> {
     await (this.#directory.groups.has(name) ? loadEnding() : load());
@@ -223,7 +235,8 @@ export class RunningGroups {
       await loadEnding();
       const handle = await this.openForFriends(name);
       const group = due();
-      // A group that is being left has its goodbye in this topic. One that is closing upgrades at its next start.
+      // Do not upgrade a group that is being left, since its goodbye is in the current topic. One that is closing
+      // upgrades at its next start.
       if (group === undefined || handle.isEnding) return;
       (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.retention)).release();
     }
@@ -243,7 +256,7 @@ export class RunningGroups {
         return await this.#follow(handle, keep);
       } catch (error) {
         handle.release();
-        // Restore the previous record, so that nothing has changed and the link is still good.
+        // Restore the group's previous saved record, so that nothing has changed and the invite link is still good.
         await this.#directory.save(name, old).catch(() => undefined);
         if (early !== undefined) void this.#open.set(name, Promise.resolve(early), early);
         throw error;
@@ -261,8 +274,8 @@ export class RunningGroups {
   }
 
   /**
-   * Lets documents save their changes. Call it before {@link close}.
-   * @returns `undefined` if there are none
+   * Lets the shared documents of all open groups save their changes. Call it before {@link close}.
+   * @returns `undefined` if there is nothing to save
    */
   finish(): Promise<unknown> | undefined {
     const unsaved = this.#open.handles.flatMap((handle) => handle.finish() ?? []);
@@ -319,8 +332,8 @@ export class RunningGroups {
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
     const ending = before && (await loadEnding());
-    // The directory saves nothing while it admits a newcomer, which waits for this call. So nothing here may wait for
-    // it.
+    // The `groups` agent saves nothing while it admits a newcomer, and that admission waits for this method. So
+    // awaiting a write of that agent here would deadlock.
     await this.#visits.get(topicOf(group));
     const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);
@@ -337,7 +350,8 @@ export class RunningGroups {
   }
 
   /**
-   * Tells the core and the app of a restore. New messages must not reuse the numbers of own ones that the copy lacks.
+   * Tells the group's core and the app that the node runs on a copy of its data directory. New messages must not reuse
+   * the sequence numbers of this device's messages that the copy lacks.
    */
   async #restored(handle: AnyHandle, app: GroupShell): Promise<void> {
     await app.command((core) => core.restored());

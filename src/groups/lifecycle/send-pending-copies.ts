@@ -9,11 +9,14 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/log.ts';
 import { isSame } from '../sync/summaries.ts';
 
-/** The most messages to sign in one event (our choice: a hundredth of a second). */
+/** The most messages to sign in one event of the group's core (our choice: they take a hundredth of a second). */
 const MAX_AT_ONCE = 50;
 const MAX_BYTES_AT_ONCE: number = 256 * 1024;
 
-/** Sends all pending copies. Each is sent and deleted in one commit, so it is sent exactly once. */
+/**
+ * Signs and sends all messages that were copied from a replaced group. Each is sent and deleted in one commit, so it is
+ * sent exactly once.
+ */
 export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise<void> {
   const waiting = [...pendingCopiesIn(group)];
   let copies: ReadonlyMap<string | undefined, Entry> | undefined;
@@ -30,7 +33,7 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
         const said = { data: copyData(data), changes, origin: core.protocol.hasOrigins ? origin : undefined };
         const copy = copies.get(origin);
         if (origin === undefined || copy === undefined) core.append(said);
-        // The device that sent the copy had not received this device's edit.
+        // Another device of the user has sent this message already, but without this device's edit, so send the edit.
         else if (editedBy === our && copy.changes === undefined && !isSame(copy.data, data))
           core.append({ data: said.data, changes: { id: origin, isTakenBack: false } });
         core.save({ [key]: undefined });
@@ -42,7 +45,10 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
   }
 }
 
-/** The copy that a device of the user has sent already, or else its take-back, by the hash of the original. */
+/**
+ * Maps the hash of each original message to the copy that a device of the user has sent already, or to that message's
+ * take-back if there is one.
+ */
 function copiesIn(
   { snapshot: all, members: { members } }: GroupCore,
   our: PeerId,

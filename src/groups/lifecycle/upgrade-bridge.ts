@@ -40,7 +40,8 @@ function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): voi
     run(successor, (core) => core.bring(hasStatements ? old.statements : [], entries));
   // A secret may arrive after the statement that names it.
   if (hasStatements || news.type === 'sync') run(successor, (core) => core.membership.importSecrets(old.secrets));
-  // A concurrent removal may have cut the `upgrade` that this device followed. It cannot go back, so it signs another.
+  // A concurrent removal may have invalidated the `upgrade` statement that this device acted on. The device cannot go
+  // back, so it signs another.
   if (hasStatements && old.members.isUpgraded === false) run(old, (core) => core.membership.announceUpgrade());
 }
 
@@ -49,14 +50,17 @@ function entriesIn(news: GroupUpdate, old: GroupShell): readonly Entry[] {
   return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
 }
 
-/** Whether every member has signed a profile under the version of this shell. */
+/**
+ * Whether every member has signed a profile under the group's new protocol version, and so has left the previous topic.
+ */
 function hasEverybody({ members }: GroupShell): boolean {
   return [...members.members.values()].every(({ device, isIn }) => !isIn || members.isBehind?.(device) !== true);
 }
 
 /**
- * Stays in the v2 topic with the statements, and without the content. A backup from before the upgrade starts there,
- * and no member knows of it until then. Rejects when the successor closes.
+ * Stays in the v2 topic, keeping its membership statements and deleting its messages and app data. A device restored
+ * from a backup made before the upgrade starts in that topic, and no member knows of the backup until then. Rejects
+ * when the successor closes.
  */
 async function remainForBackups(old: GroupShell, successor: GroupShell): Promise<void> {
   await old

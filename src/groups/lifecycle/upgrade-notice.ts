@@ -5,7 +5,10 @@ import { bodyOf } from '../keys/group-crypto.ts';
 /** In a group of protocol v1, a message with this text upgrades it to v2. In any other, it is ordinary text. */
 export const UPGRADE_TEXT = 'This group has moved. Update hearsay.';
 
-/** Accompanies the statement that upgrades a v2 group, and has no effect itself. No app can set an `origin`. */
+/**
+ * The message that accompanies the statement that upgrades a v2 group, for releases that lack v3. It has no effect
+ * itself. No app can set an `origin`, so no app can send this message.
+ */
 export const UPGRADE_NOTICE: MessageFields = { data: UPGRADE_TEXT, origin: 'upgrade' };
 
 export function hasV1Format({ signed }: Pick<Entry, 'signed'>): boolean {
