@@ -8,10 +8,13 @@ import type { PeerId } from '../base/ids.ts';
 import type { Replica } from './sync/anti-entropy.ts';
 
 export interface GroupOptions<T = unknown> {
-  /** Any Standard Schema (zod, valibot, arktype). It types `send` and every message, and must answer at once. */
+  /**
+   * Any Standard Schema (zod, valibot, arktype). It types `send` and every message, and must validate synchronously.
+   */
   readonly schema?: StandardSchemaV1<unknown, T>;
   /**
-   * How much this device stores. Past the limit, it drops the oldest messages of the person who wrote most.
+   * How much of the group's history this device stores. Past the limit, the device drops the oldest messages of the
+   * person who wrote most.
    * @defaultValue 10,000 messages and 16 MiB
    */
   readonly retention?: { readonly messages?: number; readonly bytes?: number };
@@ -49,7 +52,7 @@ export interface Message<T = unknown> {
   /** The author, proven by a signature. */
   readonly from: { readonly id: PeerId; readonly name: string; readonly me: boolean };
   readonly data: T;
-  /** When the author wrote it, in ms since 1970, by the author's clock. */
+  /** When the author wrote the message, in ms since 1970, by the author's clock. */
   readonly at: number;
   /**
    * True if the message arrived while this process was running, and you were a member already. Use it for
@@ -79,14 +82,14 @@ export type Role = 'owner' | 'admin' | 'member' | 'reader';
 /** The group's invite policy. The owner and the admins may always invite, and readers never. */
 export type Inviters = 'members' | 'admins';
 
-/** Somebody who is proposed as the owner, and whom this device does not follow. */
+/** A person who is proposed as the group's owner, and whom this device has not accepted as such. */
 export interface Proposal {
   /** The id of the proposed owner, for {@link Group.follow}. */
   readonly person: PeerId;
   readonly name: string;
-  /** The person who proposed it. After {@link Group.takeOver}, that is the proposed owner. */
+  /** The person who made the proposal. After {@link Group.takeOver}, that is the proposed owner. */
   readonly by: PeerId;
-  /** True if a former owner signed this handover beside the one that this device follows. */
+  /** True if a former owner signed two conflicting handovers: this one, and the one that this device has accepted. */
   readonly isRival: boolean;
 }
 
@@ -174,7 +177,7 @@ export interface GroupEvent {
 /** The result of {@link Group.share}: a function that ends the sharing. */
 export interface Shared {
   (): void;
-  /** Call it after you changed the data, so that others get the change at once. */
+  /** Call this method after you changed the shared data, so that others get the change at once. */
   changed(): void;
 }
 
@@ -218,7 +221,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * Others may still have the earlier data.
    * @param id of the message
    * @throws HearsayError as {@link send} does, `HEARSAY_REFUSED` for a message of somebody else, and
-   *   `HEARSAY_NOT_SUPPORTED` in a group from before this was possible
+   *   `HEARSAY_NOT_SUPPORTED` in a group of protocol v1
    */
   edit(id: string, data: T): Promise<void>;
   /**
@@ -236,7 +239,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
   readonly history$: Observable<readonly Message<T>[]>;
   /** Messages of others that came since you joined, and since the last {@link markRead} on any of your devices. */
   readonly unread: readonly Message<T>[];
-  /** Call it when your user has seen everything. {@link history$} emits, so that the app shows it. */
+  /**
+   * Marks all messages as read. Call it when your user has seen them. {@link history$} emits, so that the app can
+   * update its display of {@link unread}.
+   */
   markRead(): Promise<void>;
   /** With the option `latest`: whether this device stores messages that are older than {@link history}. */
   readonly hasOlder: boolean;
@@ -262,8 +268,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   show(status: unknown): Promise<void>;
   /**
-   * Makes a link for a friend. It works once, for 7 days, and by default only while this node is running. The first
-   * person to use it gets in, and can read the history.
+   * Makes an invite link for a friend. It works once, for 7 days, and by default only while this node is running. The
+   * first person to use it gets in, and can read the history.
    * @param options.people how many people can use it, 1 to 32: a link for the whole family. Each person counts as one
    *   use, also by opening it twice
    * @param options.device adds a device of your own, under your name
@@ -283,15 +289,15 @@ export interface Group<T = unknown> extends AsyncDisposable {
     readonly anyMember?: boolean | undefined;
   }): Promise<string>;
   /**
-   * How many people can still use a link that this device made. 0 if it expired or was taken back, and while your role
-   * does not allow inviting. With `anyMember`, it counts the uses that this device has heard of.
+   * How many people can still use an invite link that this device made. 0 if it expired or was taken back, and while
+   * your role does not allow inviting. With `anyMember`, it counts the uses that this device has heard of.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
    */
   placesLeft(link: string): number;
   /**
-   * Takes back a link that this device made. Nobody else can use it. People who have used it stay in the group. Without
-   * `link`, it ends all links of this device to the group, and those with `anyMember` of your other devices, as far as
-   * this one has heard of them. A link with `anyMember` ends at each member that hears of this, and so does an
+   * Revokes an invite link that this device made. Nobody else can use it. People who have used it stay in the group.
+   * Without `link`, it ends all links of this device to the group, and those with `anyMember` of your other devices, as
+   * far as this one has heard of them. A link with `anyMember` ends at each member that hears of this, and so does an
    * admission by it that this device had not heard of.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links, and with `anyMember` as {@link remove} does
    */
@@ -360,8 +366,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   upgrade(): Promise<void>;
   /**
-   * Moves a group of protocol v1 to v2, as {@link upgrade} moves it to v3. Prefer that, unless a member's release
-   * speaks v2 and cannot be updated. In a newer group, this does nothing.
+   * Moves a group of protocol v1 to v2, as {@link upgrade} moves it to v3. Prefer {@link upgrade}, unless a member's
+   * release speaks v2 and cannot be updated. In a newer group, this does nothing.
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_STORE_FAILED`
    */
   renew(): Promise<void>;

@@ -53,12 +53,12 @@ export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
 }
 
 /**
- * How often one call reopens a group that earlier callers closed (our choice). It bounds the wait for a group that
- * always stops.
+ * The most times that one call of `node.group` or `node.accept` reopens a group that earlier callers closed (our
+ * choice). The limit ends the wait for a group that stops whenever it opens.
  */
 const MAX_REOPENINGS = 100;
 
-/** The members of a handle that the public facade exposes. */
+/** The properties and methods of a group's handle that apps can reach through the public `Group` object. */
 const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
   name: true,
   send: true,
@@ -107,7 +107,10 @@ export class Groups {
   readonly #newcomer: GroupJoiner;
   /** The joins in progress, by the hash of the invite's token. */
   readonly #joining = new Map<string, Promise<AnyHandle>>();
-  /** For each handle: resolves one event-loop turn after the latest caller got it. */
+  /**
+   * For each group handle, a promise that resolves one event-loop turn after the latest caller got the handle. The next
+   * caller waits for it in `#handOut`.
+   */
   readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
   readonly #facades = new WeakMap<AnyHandle, SchemaFacades>();
   #links: AnyMemberLinks | undefined;
@@ -118,7 +121,8 @@ export class Groups {
       (await this.#loadLinks()).own.make(...given),
     );
     this.#newcomer = new GroupJoiner(port, this.directory, this.running);
-    // An open grant whose device is no member is that of a link key.
+    // Detects any-member invite links: a grant that has not ended, and whose device is no member, belongs to a link
+    // key.
     const hasLinks = ({ shell }: AnyHandle): boolean =>
       shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
     const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
@@ -128,7 +132,7 @@ export class Groups {
         : undefined;
     port.invites.isBarred = (group) =>
       this.running.handles.some(({ name, shell }) => name === group && shell?.members.roles?.mayInvite === false);
-    // If the code cannot be loaded, the next change tries again.
+    // If the code for any-member links cannot be loaded, the next change of the group's people tries again.
     const follow = (handle: AnyHandle): unknown =>
       this.#loadLinks().then(
         ({ own }) => own.follow(handle),
@@ -146,11 +150,14 @@ export class Groups {
     return (this.#links ??= new AnyMemberLinks({ node: this.#port, directory: this.directory, running: this.running }));
   }
 
-  /** @param folder the id of the node's directory, if it has one */
+  /**
+   * @param folder the id of the node's data directory on disk, if it has one. A copy of the directory has another id
+   */
   async start(folder?: string): Promise<void> {
     const admission = async () => (await this.#loadLinks()).admission;
     await this.directory.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
-    // A page starts even if it cannot load this code. The next `leave`, `accept` or start tries again.
+    // A node in a browser starts even if it cannot load the code that delivers goodbyes to groups left while offline.
+    // The next `leave`, `accept` or start tries again.
     this.running.resumePendingLeaves().catch(() => undefined);
   }
 
@@ -158,7 +165,10 @@ export class Groups {
     return [...this.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? [] : name)).sort();
   }
 
-  /** A sentence for `Reach` that says whether friends get this node's messages while it is offline. */
+  /**
+   * A sentence for the node's reachability report (`Reach`) that says whether friends get this node's messages while it
+   * is offline.
+   */
   get offlineText(): string | undefined {
     return offlineText(...this.running.handles);
   }
@@ -226,7 +236,8 @@ export class Groups {
       });
     if (as !== undefined) expectName('as', as);
     const keep = this.#retentionOf(options);
-    // An expired link still opens the group of a member.
+    // Parse at time 0 to skip the expiry check: an expired invite link still opens the group for a device that has
+    // joined.
     const invite = parseInvite(link, 0);
     if (lacksCodeFor(options)) await loadForSchema();
     const inviter =
@@ -263,7 +274,10 @@ export class Groups {
 /** Loads the code for schemas in parallel with that for groups, so that a schema costs no second round trip. */
 const loadForSchema = (): Promise<unknown> => Promise.all([loadSchemaCode(), import('./group-chunk.ts')]);
 
-/** Whether a page has yet to fetch the code for schemas. Node loads it with its first group. */
+/**
+ * Whether the options have a schema, and a browser has yet to fetch the code that applies schemas. Node loads that code
+ * with its first group.
+ */
 function lacksCodeFor({ schema }: Pick<GroupOptions, 'schema'>): boolean {
   return !isCodeLocal && schema !== undefined && schemaCode === undefined;
 }

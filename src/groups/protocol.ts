@@ -18,7 +18,9 @@ import type { MessageCodec } from './messages/wire.ts';
 export interface GroupProtocol {
   /** The number in credentials and invites. It also selects the wire format and the key derivation. */
   readonly version: number;
-  /** Loads the code of this version's rules, if a page does not have it from the start. */
+  /**
+   * Loads the code of this version's membership rules. `undefined` if that code is always loaded with the group code.
+   */
   readonly load: (() => Promise<void>) | undefined;
   /** The code for roles, if this version has them. */
   readonly roles?: typeof roleCode;
@@ -26,11 +28,17 @@ export interface GroupProtocol {
   membership(our: PeerId, creator: PeerId): MembershipLog;
   /** The format of stored messages. */
   readonly messages: MessageCodec;
-  /** Makes the part that erases messages that were taken back. In versions without it, they are only hidden. */
+  /**
+   * Makes the component that erases the content of messages that were taken back. Protocol versions without an eraser
+   * only hide such messages.
+   */
   eraser?(port: EraserPort): Eraser;
   /** The replicas that anti-entropy transfers ahead of all others, in this order. */
   readonly firstReplicas: readonly string[];
-  /** The purpose of an invite link that also makes its user a pal. A node that does not know it asks for an update. */
+  /**
+   * The purpose tag written into a group invite link that also makes the newcomer a pal. A release that does not know
+   * the tag asks its user to update.
+   */
   readonly invitePurpose: 'group' | 'group-v3' | undefined;
   /** True if `renew` upgrades a group of this version. */
   readonly isSuperseded: boolean;
@@ -44,13 +52,16 @@ export interface GroupProtocol {
   readonly ordersByTime: boolean;
   /** Messages can be edited and taken back, and members replicate the tombstones. */
   readonly hasEdits: boolean;
-  /** A message that was copied from another group can name its original. */
+  /**
+   * A message that was copied from another group can name its original by hash, so that duplicate copies are
+   * recognised.
+   */
   readonly hasOrigins: boolean;
   /** Members send delivery receipts. */
   readonly hasReceipts: boolean;
   /** Members replicate a key-value map. */
   readonly hasMap: boolean;
-  /** The log can hold the entries of apps. */
+  /** Apps can run in the group, and write entries of their own to its message log. */
   readonly hasApps: boolean;
   /** Neighbours compare the tips of their hash chains, and a device repairs a fork of its own. */
   readonly detectsForks: boolean;
@@ -58,7 +69,10 @@ export interface GroupProtocol {
   readonly claimsDevices: boolean;
   /** A device may remove the other devices of its person, no matter which device admitted them. */
   readonly removesSiblings: boolean;
-  /** A grant can be revoked before anybody has seen it, and the key can rotate without a removal. */
+  /**
+   * A grant can be revoked before any member has seen it, as that of an unused backup, and the group key can rotate
+   * without a removal.
+   */
   readonly revokesGrants: boolean;
 }
 
@@ -67,7 +81,10 @@ const loadLegacyRules = /* @__PURE__ */ lazily(async () =>
   provideLegacyRules(await import('./membership/legacy-rules-chunk.ts')),
 );
 
-/** Replaces `load` for v1 and v2, for a caller that runs cores synchronously and imports the code itself. */
+/**
+ * Supplies the membership rules of group protocol v1 and v2. A caller that runs group cores synchronously imports that
+ * code itself, and calls this in place of the asynchronous `load`.
+ */
 export function provideLegacyRules(code: typeof EarlierRules): void {
   legacyRules = code;
 }
@@ -100,7 +117,8 @@ const V2: GroupProtocol = {
   load: loadLegacyRules,
   membership: (our, creator) => new legacyRules.V2MembershipLog(our, creator),
   messages: COUNTED_MESSAGES,
-  // `more` has the v1 statements of an upgraded group, which must arrive ahead of the v2 statements that build on them.
+  // The replica `more` has the v1 statements of an upgraded group, which must arrive ahead of the v2 statements in
+  // `roll` that build on them.
   firstReplicas: ['more', 'roll', 'secrets'],
   invitePurpose: 'group',
   isSuperseded: false,
@@ -132,14 +150,14 @@ const V3: GroupProtocol = {
   eraser: (port) => new Eraser(port),
 };
 
-/** v3 in a group that began under an earlier version, whose statements still count. */
+/** Group protocol v3 in a group that began under an earlier version, whose statements still count. */
 const UPGRADED: GroupProtocol = {
   ...V3,
   load: loadLegacyRules,
   membership: (our, creator) => new legacyRules.UpgradedMembershipLog(our, creator),
 };
 
-/** The version that a group speaks now. */
+/** The group protocol version that a group with these credentials speaks now. */
 export function protocolOf({ rules = 1, began }: Pick<GroupCredentials, 'rules' | 'began'>): GroupProtocol {
   return rules === 1 ? V1 : rules === 2 ? V2 : began === undefined ? V3 : UPGRADED;
 }
