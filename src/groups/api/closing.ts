@@ -47,7 +47,7 @@ export class Closing {
     return this.#leaving !== undefined;
   }
 
-  /** Each call resolves once the group has closed. */
+  /** Closes the group. Repeated calls return the same promise, which resolves once the group has closed. */
   close(): Promise<void> {
     if (this.#closing === undefined) {
       // A running `leave` finishes first. Interrupting it would retain a group of which this device is no member.
@@ -73,8 +73,9 @@ export class Closing {
   }
 
   /**
-   * A device that is out, or on its way out, can no longer remove the others of its person.
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if one of those would stay despite `isEverywhere`
+   * Checks that a `leave` for all of the user's devices can succeed: a device that has left, or is leaving alone, can
+   * no longer remove the user's other devices.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if one of those devices would stay despite `isEverywhere`
    */
   #expectToLeave(isEverywhere: boolean): void {
     const { isLeaving } = this;
@@ -90,7 +91,7 @@ export class Closing {
     const group = this.#group;
     await this.#closing;
     const isHeard = await (await group.departures()).signGoodbye(isEverywhere, isUrgent, successor);
-    // Documents finish first, or one could be saved after the wipe.
+    // Open documents save their changes first, or one could be written after the group's data are deleted.
     await group.finish();
     await group.shell!.eraseApps();
     await group.files.remove();

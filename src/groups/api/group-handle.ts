@@ -84,7 +84,11 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly ephemeral$: Observable<EphemeralMessage>;
   /** @internal */
   readonly online$: Observable<ReadonlySet<PeerId>>;
-  /** The updates of whichever shell the handle follows, for apps in the group. @internal */
+  /**
+   * The core's updates, for the apps that run in the group. The stream continues when an upgrade or a merge replaces
+   * the shell.
+   * @internal
+   */
   readonly updates$: Subject<GroupUpdate> = new Subject<GroupUpdate>();
 
   readonly send: Group<T>['send'] = (data, options) => this.sendAs(undefined, data, options);
@@ -224,9 +228,12 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.close();
   }
 
-  // The way to the core.
+  // Access to the group's core, through its shell.
 
-  /** The shell that the handle follows. An upgrade or a merge of groups replaces it. */
+  /**
+   * The group's current I/O adapter, whose updates the handle subscribes to. An upgrade or a merge of groups replaces
+   * it.
+   */
   get shell(): GroupShell | undefined {
     return this.#shell;
   }
@@ -251,7 +258,10 @@ export class GroupHandle<T = unknown> implements Group<T> {
     }
   }
 
-  /** The error for a reason of refusal, in the words of the group's protocol version. @internal */
+  /**
+   * The error for a reason of refusal, with the messages that are specific to the group's protocol version.
+   * @internal
+   */
   refusal(reason: string): HearsayError {
     return refusalOf(reason, this.name, { ...rareCalls?.CHANGE_REFUSALS, ...this.protocol.roles?.REFUSALS });
   }
@@ -293,7 +303,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#reported.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
   }
 
-  /** Whether the group has messages, app entries or shared data. */
+  /** Whether the group has messages, app entries or saved documents. */
   get isWritten(): boolean {
     const { hasMessages } = this.#view.history;
     return hasMessages || this.#shell.apps.log.lines.size > 0 || Object.values(this.saved('')).some(hasBytes);
@@ -308,7 +318,10 @@ export class GroupHandle<T = unknown> implements Group<T> {
     this.#view.use(options);
   }
 
-  /** Commands wait until {@link followShell}, and messages until {@link joined}, or both until {@link release}. */
+  /**
+   * Pauses the handle while its shell is replaced. Commands wait until {@link followShell}, and the app's messages
+   * until {@link joined}. {@link release} ends both waits.
+   */
   hold(): void {
     this.#joining.stage$.next('switching');
   }
@@ -325,7 +338,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#joining.joined(withinMs, isRead);
   }
 
-  /** Whether a write has to wait for {@link admitted}. @internal */
+  /** Whether this device is still joining the group, so that a write has to wait for {@link admitted}. @internal */
   get isJoining(): boolean {
     return this.#joining.isPending;
   }

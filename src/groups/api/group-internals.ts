@@ -1,4 +1,6 @@
-/** The interfaces of an open group that other folders may use beyond the public `Group`, one for each kind of user. */
+/**
+ * The interfaces of an open group that other folders may use beyond the public `Group`, one for each kind of caller.
+ */
 import type { Observable } from 'rxjs';
 import { implementationOf } from '../../base/util/facade.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -12,13 +14,13 @@ import type { PersonalStore } from '../history/personal-state.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** Runs commands that may use only the named members of the group's core. */
+/** Runs commands that may use only the named properties and methods of the group's core. */
 interface Commands<Members extends keyof GroupCore> {
   /** Runs one event. Resolves once its changes are on disk. @throws HearsayError if the core refuses it */
   command(run: (core: Pick<GroupCore, Members>) => void): Promise<void>;
 }
 
-/** The services that documents and devices both use. */
+/** The services of a group that both `hearsay/yjs` and `node.me` use. */
 interface Services {
   /** The devices that are online. This device is one of them if it has a neighbour. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
@@ -39,15 +41,21 @@ export interface DocumentGroup
   readonly isReader: boolean;
   /** The error for one of the group's reasons to refuse a call. */
   refusal(reason: string): Error;
-  /** Whether a device of release 8aa7245 is online. It forgets ephemeral state that is not repeated every 15 s. */
+  /**
+   * Whether a device of release 8aa7245 is online. That release forgets ephemeral state, such as cursors, that is not
+   * repeated every 15 s.
+   */
   readonly hasLegacyMemberOnline: boolean;
-  /** Resolves once the core knows every replica that `share` has got. */
+  /** Resolves once the core knows every replica that was passed to `share`. */
   whenShared(): Promise<void>;
   /** Resolves once this device has caught up with its neighbours, or after this time. */
   caughtUp(withinMs: number): Promise<void>;
 }
 
-/** A group, for the page and the command, which ask what it allows before they offer it. */
+/**
+ * A group as the web page and the `hearsay` command see it. They ask whether an action is allowed before they offer it
+ * to the user.
+ */
 export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'> {
   readonly protocol: GroupProtocol;
 }
@@ -63,7 +71,7 @@ export interface DeviceGroup
   readonly shell: GroupShell | undefined;
   departures(): Promise<Departures>;
   readonly personal: PersonalStore<unknown>;
-  /** Whether no device but these was ever in the group. */
+  /** Whether all current and former devices of the group are among `ours`. */
   isOnlyOf(ours: readonly PeerId[]): boolean;
   /** For a newcomer: resolves once this device is a member and has the history, or after this time. */
   joined(withinMs: number): Promise<void>;

@@ -16,8 +16,8 @@ export function expectName(field: string, name: unknown): void {
 }
 
 /**
- * Reads the options of `node.group` and `node.accept`. Unknown ones are ignored, but a schema in another place than
- * `schema` would leave the group without its guard.
+ * Reads the options of `node.group` and `node.accept`. Unknown options are ignored. A schema anywhere but in the option
+ * `schema` is an error, since the group's messages would silently go unvalidated.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
@@ -31,7 +31,7 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
 
 /**
  * Validates a group's options, and fills in the default retention.
- * @param maxBytes the most that a group may store
+ * @param maxBytes the highest allowed value of `retention.bytes`
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Retention {

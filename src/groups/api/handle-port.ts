@@ -8,9 +8,15 @@ import type { PastMembership } from '../membership/membership-log.ts';
 
 /** A resource that depends on a group, such as an open document of `hearsay/yjs`. */
 export interface Companion {
-  /** Called before the group closes. Resolves once everything is on disk, or its failure was reported. */
+  /**
+   * Called before the group closes. Resolves once the resource's changes are on disk, or the failure to save them was
+   * reported.
+   */
   finish(): Promise<void>;
-  /** Called when the group's saved values may differ: they were replaced, or read again after a failure. */
+  /**
+   * Called when the group's saved values may differ from those that the resource has read: they were replaced, or read
+   * again after a failure.
+   */
   restored(): void;
 }
 
@@ -31,7 +37,10 @@ export interface HandlePort {
   readonly keepers: KeeperLinks;
   /** Makes a link to the group that any member can honour. The group of a user's devices has no invites. */
   linkForAnyMember?(options: LinkOptions): Promise<string>;
-  /** Reports that the group closes. It has closed once the promise resolves; if it rejects, the group stays open. */
+  /**
+   * Reports that the group closes. The group has closed once `closing` resolves; if `closing` rejects, the group stays
+   * open.
+   */
   closes(closing: Promise<void>): void;
   /** Reports that the user leaves the group with these devices. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;

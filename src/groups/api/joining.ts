@@ -1,6 +1,6 @@
 /**
- * The stages in which a group's handle enters a group, and the calls that wait for them. While another shell takes the
- * place of its own (`switching`), every command waits. Until this device is a member (`joining`), writes wait.
+ * The stages in which a group's handle enters a group, and the calls that wait for them. While the handle's shell is
+ * being replaced (`switching`), every command waits. Until this device is a member (`joining`), writes wait.
  */
 import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -31,7 +31,10 @@ export interface JoinStagesHost {
 export class JoinStages<T> {
   /** Completes when the group closes. */
   readonly stage$: BehaviorSubject<Stage> = new BehaviorSubject<Stage>('ready');
-  /** True if a message that arrives now is new to the user: not a stored one, nor history that a newcomer gets. */
+  /**
+   * True if a message that arrives now is new to the user: neither loaded from disk, nor part of the history that a
+   * newcomer fetches.
+   */
   isLive = false;
   readonly #group: JoinStagesHost;
   readonly #reported: ReportedState;
@@ -55,12 +58,12 @@ export class JoinStages<T> {
     return this.stage$.value === 'switching';
   }
 
-  /** Whether a write has to wait for {@link admitted}. */
+  /** Whether this device is still joining the group, so that a write has to wait for {@link admitted}. */
   get isPending(): boolean {
     return this.stage$.value !== 'ready' || !this.#reported.isKnown;
   }
 
-  /** Resolves in one of these stages, or when the group closes. */
+  /** Resolves once the handle is in one of the given stages, or when the group closes. */
   async reached(...stages: readonly Stage[]): Promise<void> {
     if (!stages.includes(this.stage$.value))
       await firstValueFrom(this.stage$.pipe(filter((stage) => stages.includes(stage))), { defaultValue: undefined });
@@ -88,7 +91,8 @@ export class JoinStages<T> {
     await firstValueFrom(merge(upToDate$, group.after(withinMs)));
     // Joining has succeeded, even if the read marks cannot be saved.
     if (isRead()) await group.personal.setBaseline().catch(() => undefined);
-    // Pending messages go first, ahead of the writes that wait for the stage `ready`.
+    // The messages that the user wrote before joining are sent first, ahead of the writes that wait for the stage
+    // `ready`.
     await this.sendPending();
     this.stage$.next('ready');
     this.isLive = true;
@@ -96,7 +100,10 @@ export class JoinStages<T> {
     this.#heartbeats.beat(true);
   }
 
-  /** Sends the messages that the user wrote before joining, once this device is up to date. The next tick retries. */
+  /**
+   * Sends the messages that the user wrote before joining, once this device is up to date. After a failure, the next
+   * tick retries.
+   */
   async sendPending(): Promise<void> {
     const [group, view] = [this.#group, this.#view];
     if (!view.history.hasPending || !this.#reported.isUpToDate || group.isReader) return;

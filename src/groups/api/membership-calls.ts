@@ -17,7 +17,7 @@ import type { GroupProtocol } from '../protocol.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
 import type { ReportedState } from './reported-state.ts';
 
-/** The part of a group's handle that these calls need. */
+/** The part of a group's handle that `invite`, `remove` and the other membership calls need. */
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell | undefined;
@@ -61,7 +61,7 @@ export class MembershipCalls {
   async uninvite(link?: string): Promise<void> {
     const group = this.#group;
     const hasSiblings = group.people.some(({ me, devices }) => me && devices.length > 1);
-    // The user's other devices may have made links that this one has not heard of yet.
+    // The user's other devices may have made invite links that this device has to learn of before it can revoke them.
     if (link === undefined && hasSiblings) await group.caughtUp(CATCH_UP_MS);
     await this.#port.invites.revoke(link, { group: group.name });
   }

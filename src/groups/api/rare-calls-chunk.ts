@@ -1,6 +1,6 @@
 /**
- * The code-splitting entry for the calls that invite, remove, leave, upgrade, change roles, bring messages along or
- * change a message outside `history`.
+ * The code-splitting entry for the calls that invite, remove, leave, upgrade, change roles, copy the user's messages
+ * into a joined group, or edit or take back a message that `history` does not list.
  */
 export { Departures } from '../membership/departures.ts';
 export { MembershipCalls } from './membership-calls.ts';

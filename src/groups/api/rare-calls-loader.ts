@@ -1,8 +1,11 @@
-/** Loads `rare-calls-chunk.ts` on demand. A page fetches it with the first such call at the latest. */
+/**
+ * Loads `rare-calls-chunk.ts` on demand. A page fetches it at the latest when the app first makes one of its calls,
+ * such as `invite` or `leave`.
+ */
 import { lazily } from '../../base/util/lazy-import.ts';
 import type * as code from './rare-calls-chunk.ts';
 
-/** `undefined` until the code has loaded. */
+/** The module `rare-calls-chunk.ts`, or `undefined` until it has loaded. */
 export let rareCalls: typeof code | undefined;
 
 export const loadRareCalls: () => Promise<typeof code> = /* @__PURE__ */ lazily(

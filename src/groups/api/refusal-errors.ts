@@ -32,9 +32,9 @@ const REFUSALS: Refusals = {
 };
 
 /**
- * The error for a reason.
+ * Makes the error that an app gets when the group's core refuses a command for this reason.
  * @param name of the group
- * @param own refusals of its protocol version, which take precedence
+ * @param own further refusals, such as those of the group's protocol version, which take precedence
  */
 export function refusalOf(reason: string, name: string, own?: Refusals): HearsayError {
   const [code, message] = own?.[reason] ?? REFUSALS[reason] ?? ['HEARSAY_REFUSED', `The group "$" refused: ${reason}.`];

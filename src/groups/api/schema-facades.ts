@@ -1,6 +1,6 @@
 /**
- * Gives each opener of a group a facade whose `send` and `edit` apply that opener's schema. No schema ever replaces
- * another.
+ * Gives each caller of `node.group` a facade whose `send` and `edit` apply that caller's schema. No schema ever
+ * replaces another.
  *
  * React code may make a new schema at each render, and renders again for each new object. So schemas with equal
  * fingerprints share a facade. A fingerprint proves nothing, so such a facade applies all its schemas, and sends only
@@ -15,7 +15,8 @@ import type { Group } from '../group.ts';
 
 /**
  * One limit for three counts (our choice): the schemas that share a facade, the fingerprints that are cached, and the
- * schemas with equal code that get a facade each before they are taken for a render loop.
+ * schemas with functions and equal fingerprints that get a facade each. Further ones are assumed to come from a render
+ * loop, and share one.
  */
 const MAX_SCHEMAS = 16;
 
@@ -37,7 +38,7 @@ export class SchemaFacades {
   #latest: Group | undefined;
 
   /**
-   * The facade for a schema, or without one the latest facade.
+   * The facade for a schema. Without a schema, it is the facade that was returned last.
    * @param first the existing facade of `writer`, which takes the first schema
    */
   for(writer: Writer, first: Group, schema: Schema | undefined): Group {
@@ -48,7 +49,8 @@ export class SchemaFacades {
   #add(writer: Writer, first: Group, schema: Schema): Group {
     const { look, hasCode } = fingerprintOf(schema);
     let shared = this.#byFingerprint.get(look);
-    // Equal code says nothing of the values that it closes over.
+    // A schema with functions gets its own facade at first: functions with equal source may close over different
+    // values.
     if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
       const schemas: Schema[] = [];
       const own: Pick<Group, 'send' | 'edit'> = {
@@ -65,7 +67,10 @@ export class SchemaFacades {
   }
 }
 
-/** @returns the first schema if all would send the same, or else a schema that refuses the data */
+/**
+ * Picks the schema with which a shared facade validates outgoing data.
+ * @returns the first schema if all of them produce the same output, or else a schema that refuses the data
+ */
 function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
   const sentBy = (schema: Schema): unknown => {
     try {
@@ -84,15 +89,16 @@ function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
 /** A text that is equal for schemas of equal structure, and whether the schema includes functions. */
 function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
   const seen = new Map<unknown, number>();
-  // Only zod 4 is known to describe all that a schema does.
+  // Only zod 4 is known to expose a schema's whole behaviour as data. Any other schema may hide functions.
   let hasCode = !('_zod' in schema);
   const shown = (key: string, given: unknown): unknown => {
-    // zod 4 describes each schema and each check here. zod 3 has the fields behind a function.
+    // zod 4 describes each schema and each check in `_zod.def`. zod 3 returns an object's fields from the function
+    // `shape`.
     const value: unknown =
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()
         : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
-    // A default value may be computed anew at each access, so it is left out.
+    // A default value may be computed anew at each access, so the fingerprint omits it.
     hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
     if (key === 'defaultValue') return 0;
     if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);

@@ -4,7 +4,7 @@
 import { lazily } from '../../base/util/lazy-import.ts';
 import type * as code from './schema-chunk.ts';
 
-/** The loaded code. It is set before any group gets a schema. */
+/** The module `schema-chunk.ts`, which is loaded before any group gets a schema. */
 export let schemaCode: typeof code | undefined;
 
 export const loadSchemaCode: () => Promise<void> = /* @__PURE__ */ lazily(async () => {

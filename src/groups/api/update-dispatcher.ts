@@ -20,7 +20,10 @@ import type { SharedReplicas } from './shared-replicas.ts';
 import type { ReportedState } from './reported-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** A tick that is later than this, in ms, was throttled by the browser in a hidden tab (our choice). */
+/**
+ * A tick that is later than this, in ms, was throttled by the browser in a hidden tab, so the next update runs it (our
+ * choice).
+ */
 const MAX_TIMER_DELAY_MS = 1_000;
 
 /** The part of a group's handle that the dispatcher needs. */
@@ -47,7 +50,7 @@ export interface UpdateDispatcherPort<T> {
 }
 
 export class UpdateDispatcher<T> {
-  /** Unset until the first {@link follow}. */
+  /** The group's current I/O adapter. It is unset until the first {@link follow}. */
   shell!: GroupShell;
   /** The ephemeral messages of members that no part of the handle reads: changes of documents, and cursors. */
   readonly ephemeral$: Subject<EphemeralMessage> = new Subject<EphemeralMessage>();
