@@ -57,8 +57,8 @@ interface Candidate {
 }
 
 /**
- * Reads the files of the user's messages, and all others that this device attached. Those of private groups get room
- * first, and then the newest.
+ * Reads the files of the user's messages, and all others that this device attached. Files of groups without another
+ * person get room first, and then the newest.
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function readOwnFiles(

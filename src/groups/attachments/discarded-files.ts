@@ -1,14 +1,17 @@
 /**
- * Lists files that a merge of groups has orphaned, for `taken-back-files.ts` to delete. The merged group shares its
- * folder with the one that takes its name, but not all of its messages are copied, and no take-back could reach the
- * files of the others.
+ * Lists files that a merge of groups has orphaned, for `taken-back-files.ts` to delete. A replaced group shares its
+ * folder with the joined group that takes its name. Not all of its messages are copied over, and no take-back could
+ * delete the files of those left behind.
  */
 import { attachmentsIn } from '../files/attachment.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { MessageFields } from '../messages/log.ts';
 import { DISCARDED_FILES } from '../core/saved-group.ts';
 
-/** The characters of an attachment's key that name its record. The name outlasts a purge, so it is only a prefix. */
+/**
+ * How many characters of an attachment's encryption key go into the database key of its record. A database key can
+ * outlast a purge, so it must not reveal the whole encryption key.
+ */
 const NAME_CHARACTERS = 8;
 
 /**

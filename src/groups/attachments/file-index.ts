@@ -1,6 +1,6 @@
 /**
  * An index between a group's messages and the files that they name. It covers all stored messages, whatever the app
- * shows. It is built at the first query, since that takes longer than the rest of a start. Sans-I/O.
+ * shows. It is built at the first query, since that takes longer than all else in opening a group. Sans-I/O.
  */
 import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
@@ -83,7 +83,10 @@ export class FileIndex {
       .filter((use) => this.#counts(use.entry, use.message) && !this.#isTakenBack(use.message));
   }
 
-  /** The message that an entry with files is, or edits. `undefined` until the index has that entry. */
+  /**
+   * For the id of an entry with files: the id of the message that the entry is, or edits. `undefined` until the index
+   * has that entry.
+   */
   messageOf(entry: string): string | undefined {
     this.#read();
     return this.#indexed.get(entry);
@@ -102,7 +105,10 @@ export class FileIndex {
       .sort((a, b) => inOrder(a.entry, b.entry));
   }
 
-  /** The uses of a file in messages that were taken back. None while another message names it. */
+  /**
+   * The attachments of a file in messages that were taken back. The list is empty while a message that is not taken
+   * back names the file.
+   */
   lostUsesOf(file: string): readonly FileUse[] {
     if (this.usesOf(file).length > 0) return [];
     return this.#byFile.at(file).filter(({ entry, message }) => this.#counts(entry, message));
@@ -170,7 +176,7 @@ export class FileIndex {
     return this.#byMessage.at(message).some(isErased) || this.#changesOf(message).some(isFinal);
   }
 
-  /** A change of one copy of a message counts for all. */
+  /** The valid edits and take-backs of a message, including those of its copies, which apply to all copies. */
   #changesOf(message: string): Entry[] {
     if (this.#changes.size === 0) return [];
     const copies = this.#copies.at(this.#originOf(message) ?? '');
@@ -182,7 +188,7 @@ export class FileIndex {
     return this.#byMessage.at(message).find(({ entry }) => entry.changes === undefined)?.entry.origin;
   }
 
-  /** Only the person who wrote a message can change it. */
+  /** Whether an entry is by the person who wrote the message. Nobody else can edit it or take it back. */
   #counts({ author }: Entry, message: string): boolean {
     return this.personOf(author) === this.#authorOf(message);
   }

@@ -8,7 +8,7 @@ export function updatesForFiles(
   { apps, members }: Pick<GroupShell, 'apps' | 'members'>,
 ): readonly GroupUpdate[] {
   if (update.type === 'all') {
-    // No entry in a closed block names a file.
+    // `lines` omits the blocks that are still undecoded, which is safe: none of their entries has an attachment.
     const lines = [...apps.log.lines.values()].map((line) =>
       line.filter((one) => !members.roles?.isVoid(one.author, one.number)),
     );

@@ -1,5 +1,5 @@
 /**
- * Copies a file between groups, which store their files separately, when the user sends an attachment of one in
+ * Copies a file between groups, which store their files separately, when the user sends an attachment from one group in
  * another. It copies only files that this device sent: otherwise a member could fetch any file of the user's other
  * groups by its name.
  */
@@ -29,8 +29,8 @@ export class ForwardedFiles {
   }
 
   /**
-   * Resolves once the file is copied, or no other group has all of it. In that case one downloads it, and the copy
-   * follows. Rejects if the copy fails.
+   * Resolves once the file is copied, or no other group has all of it. In that case a group whose messages name the
+   * file downloads it, and the copy follows. Rejects if the copy fails.
    */
   copy(file: string): Promise<void> {
     if (!this.#port.isSentHere(file)) return Promise.resolve();

@@ -1,7 +1,7 @@
 /**
  * Uploads a group's small files to keepers, and fetches them from there (docs/protocol/keepers.md). Each file has an
  * encrypted store of its own, with one chain that is closed after its last part. The store's id and key derive from the
- * key in the attachment, so a key rotation does not affect them. I/O adapter.
+ * encryption key in the attachment, so a rotation of the group key does not affect them. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -16,11 +16,17 @@ import { FILE_CHAIN, PART_BYTES } from '../keepers/server/wire.ts';
 import type { KeeperStoreState } from '../keepers/server/wire.ts';
 import type { Keeper } from '../group.ts';
 
-/** The bytes of a person's latest files that go to a keeper (our choice: a quarter of a keeper's whole quota). */
+/**
+ * The most bytes of a person's latest files that are uploaded to one keeper (our choice: a quarter of a keeper's whole
+ * quota).
+ */
 const KEPT_BYTES: number = 8 * 2 ** 20;
 /** The most files of a person at a keeper, each of which is checked after every start (our choice). */
 const MAX_KEPT = 32;
-/** The app learns which files a keeper lacks, among this many that were sent within `RECENT_MS` (both our choice). */
+/**
+ * The most files, sent within `RECENT_MS`, that are only checked at a keeper and not uploaded, so that the app learns
+ * which ones the keeper lacks (both our choice).
+ */
 const MAX_RECENT = 64;
 const RECENT_MS: number = 24 * 60 * 60 * 1000;
 /** The backoff after an interrupted upload, in ms. It doubles each time, up to `MAX_RETRY_MS`. */
@@ -34,9 +40,9 @@ const encoder = new TextEncoder();
 
 export interface FileCipher {
   readonly shelf: string;
-  /** Encrypts a part deterministically, so that another device can resume the upload. */
+  /** Encrypts one part of the file deterministically, so that another device can resume the upload. */
   seal(part: number, bytes: Uint8Array): Uint8Array;
-  /** Decrypts a part. @returns `undefined` if it fails authentication */
+  /** Decrypts one part of the file. @returns `undefined` if it fails authentication */
   open(part: number, bytes: Uint8Array): Uint8Array | undefined;
 }
 
@@ -94,7 +100,10 @@ export class KeeperFiles {
   readonly #port: KeeperFilesPort;
   /** The group's keepers that are reachable now. Their `hasAll` does not cover files. */
   #keepers: readonly Keeper[] = [];
-  /** The verdicts by keeper and by {@link Wanted.name}, as long as both are current. */
+  /**
+   * The known state of each file at each keeper, by keeper and {@link Wanted.name}. An element is dropped when its
+   * keeper is unreachable, or its file is no longer wanted.
+   */
   #verdicts = new Map<PeerId, Map<string, Verdict>>();
   /** Keepers that refuse to delete files. They are asked again at their next link, since they may have updated. */
   #refusing: readonly PeerId[] = [];
@@ -133,7 +142,11 @@ export class KeeperFiles {
     this.#cancelAgain?.();
   }
 
-  /** Fetches a file from any keeper. @param attachments all that name the file, since each key has its own store */
+  /**
+   * Fetches a file from any keeper.
+   * @param attachments all that name the file, since the keeper has a separate store for each attachment's encryption
+   *   key
+   */
   async find(attachments: readonly Attachment[]): Promise<Uint8Array | undefined> {
     const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
     for (const attachment of [...small.values()].slice(-MAX_KEPT).reverse())
@@ -191,7 +204,7 @@ export class KeeperFiles {
   }
 
   /**
-   * The next job at a keeper: deletions first, then uploads, then checks of `unsure` files.
+   * The next job at a keeper: deletions first, then uploads, then checks of files that a later upload may have evicted.
    * @returns a function that runs the job, and resolves with whether it succeeded
    */
   #job(keeper: PeerId): (() => Promise<boolean>) | undefined {
@@ -210,7 +223,7 @@ export class KeeperFiles {
         this.#port.links.release(keeper, fileCipherFor(keeper, attachment).shelf, done),
       );
       if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
-      // After `not-yours`, the device that uploaded the file deletes it.
+      // The refusal `not-yours` needs no retry: the device that uploaded the file deletes it.
       if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
     }
     takenBack.done();
@@ -238,7 +251,10 @@ export class KeeperFiles {
     this.#retries += 1;
   }
 
-  /** Checks a file at a keeper, and uploads it if it should be there. @returns whether there is a verdict now */
+  /**
+   * Checks a file at a keeper, and uploads it if it is among the user's latest.
+   * @returns whether the file's state there is known now
+   */
   async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
     const verdicts = this.#verdicts.get(keeper)!;
     if (attachment.size > KEPT_BYTES) {
@@ -260,7 +276,10 @@ export class KeeperFiles {
     return verdict !== undefined;
   }
 
-  /** Uploads a file, and resumes after the parts that are there. @returns `undefined` if it is worth another try */
+  /**
+   * Uploads a file, and resumes after the parts that are there.
+   * @returns `undefined` if the upload was interrupted, and should be retried
+   */
   async #put(keeper: PeerId, attachment: Attachment, state: KeeperStoreState): Promise<Verdict | undefined> {
     const { shelf, seal } = fileCipherFor(keeper, attachment);
     const content = await this.#port.content(attachment.file).catch(() => undefined);
@@ -274,7 +293,7 @@ export class KeeperFiles {
       const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
-      // After `closed` or `behind`, the retry reads the store's state to find out more.
+      // After another refusal, such as `closed` or `behind`, the retry asks the keeper anew which parts it has.
       if (refused !== undefined) return undefined;
       after = hashOfItem(item);
     }
@@ -310,7 +329,10 @@ export class KeeperFiles {
     );
   }
 
-  /** @returns why the keeper refused, if it did */
+  /**
+   * Sends a request to a keeper, with a timeout.
+   * @returns the reason for a refusal, `late` after the timeout, or `undefined` on success
+   */
   #poke(send: (done: (refused: string | undefined) => void) => void): Promise<string | undefined> {
     return this.#withTimeout<string | undefined>('late', (done) => {
       send(done);

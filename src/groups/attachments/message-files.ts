@@ -25,14 +25,20 @@ import type { GroupProtocol } from '../protocol.ts';
 import { ERASED_FILES } from '../core/saved-group.ts';
 import { TakenBackFiles } from './taken-back-files.ts';
 
-/** The key of the files among a group's companions. No document can have this name. */
+/**
+ * The name under which the files register in `companions`, the resources that must finish before a group closes. No
+ * document can have this name.
+ */
 const COMPANION = '\0files';
 /** The delay of the search for files that an earlier run failed to delete, in ms (our choice: after the start-up). */
 const LEFTOVERS_MS = 1_000;
-/** The most files of this device's ephemeral messages that members can still get from other groups (our choice). */
+/**
+ * The most files of this device's ephemeral messages that are remembered as sent, and so may still be copied from the
+ * node's other groups when a member asks (our choice).
+ */
 const MAX_EPHEMERAL_FILES = 64;
 
-/** The open groups of each node. */
+/** The files of each node's open groups, so that an attachment can be copied from one group to another. */
 const OPEN = new WeakMap<FilesContext, Set<MessageFiles>>();
 
 /** The part of a group that its files need. */
@@ -141,7 +147,7 @@ export class MessageFiles extends GroupFiles {
       core.save(values);
       if (isErasure) core.purge();
     };
-    // If the note is not saved, the next start only repeats the work.
+    // If the record of a deletion is not saved, the next start only repeats the work.
     this.#group.command(save).catch(() => undefined);
   }
 
@@ -190,7 +196,10 @@ export class MessageFiles extends GroupFiles {
       });
   }
 
-  /** Spreads the files of an edit, which `messages$` does not emit. */
+  /**
+   * Prefetches the files of an edit, or for this device's own edit copies them from other groups. `messages$` triggers
+   * that for messages, but emits no edits.
+   */
   #onEdit(entry: Entry, isNew: boolean): void {
     const { author, changes, data } = entry;
     const [first] = changes === undefined ? [] : attachmentsIn(data);

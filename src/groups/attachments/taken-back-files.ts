@@ -14,18 +14,30 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
 import { DISCARDED_FILES, ERASED_FILES } from '../core/saved-group.ts';
 
-/** The key prefix of the notes. The id of the message follows it. */
+/**
+ * The key prefix of the saved notes that record where a taken-back message's files are deleted. The message's id
+ * follows the prefix.
+ */
 const ERASED = 'erased/';
-/** Stands for this device in a note, whose other locations are ids of keepers. */
+/**
+ * Stands for this device in the list of locations where a message's files are deleted. The other locations are ids of
+ * keepers.
+ */
 const HERE = 'here';
-/** The most locations in one note: this device, and all keepers that a group can ask. */
+/**
+ * The most locations that are recorded for the deletion of one message's files: this device, and all keepers that a
+ * group can ask.
+ */
 const MAX_LOCATIONS = 32;
-/** The saved list of taken-back attachments, each by a prefix of its `key`. The list outlasts their messages. */
+/**
+ * The database key of the list of taken-back attachments, each by a prefix of its `key`. The list outlasts their
+ * messages.
+ */
 const SPENT = 'spent';
-/** The length of the {@link SPENT} list, and the characters of each prefix in it (our choice). */
+/** The most attachments in the {@link SPENT} list, and the characters of each prefix in it (our choice). */
 const MAX_SPENT = 256;
 const SPENT_CHARACTERS = 8;
-/** The key of the saved list of keepers to which this device may have uploaded files. */
+/** The database key of the list of keepers to which this device may have uploaded files. */
 const KEEPERS = 'file-keepers';
 
 export interface TakenBackPort {
@@ -59,7 +71,7 @@ export class TakenBackFiles {
 
   /**
    * Whether the attachment was in a message that was taken back, and nothing else names its file. Once that message is
-   * erased or no longer stored, only the latest such attachments are recognised.
+   * erased or no longer stored, only the latest `MAX_SPENT` such attachments are recognised.
    */
   had({ file, key }: Attachment): boolean {
     if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
@@ -111,7 +123,10 @@ export class TakenBackFiles {
     this.#port.save({ [KEEPERS]: this.#keeperIds });
   }
 
-  /** Deletes the saved hashes and keys of erased entries whose files are gone wherever this device has put them. */
+  /**
+   * Deletes the saved hashes and encryption keys of erased entries' files, once those files are gone wherever this
+   * device has put them.
+   */
   forgetSettled(): void {
     const { our, hasFolder } = this.#port;
     const isSettled = (key: string): boolean => {
