@@ -4,7 +4,7 @@
  */
 import type { GroupCore } from './group-core.ts';
 
-/** The most commands in one event (our choice: four blocks of messages, and 50 ms of signing). */
+/** The most commands in one event (our choice: the messages of four blocks on disk, which take 50 ms to sign). */
 const MAX_BATCH = 1_024;
 
 type Run = (core: GroupCore) => void;
@@ -12,7 +12,10 @@ type Run = (core: GroupCore) => void;
 export type CommitCallback = (refused?: string, error?: Error) => void;
 
 export interface BatchedCommandsPort {
-  /** Runs an event for `count` commands. @returns `false`, and never answers, if it failed before its commit */
+  /**
+   * Runs an event for `count` commands.
+   * @returns `false` if the event failed before its commit. Then `answer` is not called
+   */
   tryAll(run: Run, answer: CommitCallback, count: number): boolean;
   runOne(run: Run, answer: CommitCallback): void;
 }

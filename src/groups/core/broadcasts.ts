@@ -12,7 +12,7 @@ export interface BroadcastsPort {
   readonly ephemeralContexts: readonly Uint8Array[];
   readonly ring: Keyring;
   readonly members: MembershipLog;
-  /** Decodes the list, and returns the messages whose signatures are valid. */
+  /** Decodes signed messages, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   /** Stores a message with a valid signature. */
   take(entry: Entry): void;
@@ -22,14 +22,20 @@ export interface BroadcastsPort {
 
 export class Broadcasts {
   readonly #port: BroadcastsPort;
-  /** True once a broadcast came with an unknown key or author. The core resets it when it asks the neighbours. */
+  /**
+   * True once a broadcast came with an unknown group key or author. The core resets the flag when it asks the
+   * neighbours for the messages that it has missed.
+   */
   isBehind = false;
 
   constructor(port: BroadcastsPort) {
     this.#port = port;
   }
 
-  /** Pre-verifies the signature of a broadcast that {@link receive} gets next. Changes no state. */
+  /**
+   * Pre-verifies the signature of a broadcast that {@link receive} gets next, so that the synchronous check there finds
+   * the result ready. Changes nothing in the core.
+   */
   async preverify(mark: GossipMark, sealed: Uint8Array, from: PeerId): Promise<void> {
     const bytes = this.#port.ring.open(mark, sealed);
     if (bytes === undefined || (mark === 'now' && authorOf(bytes) === from)) return;
@@ -48,7 +54,10 @@ export class Broadcasts {
     return mark === 'said' ? this.#take(this.#port.read([bytes])[0]) : this.#port.ephemeral(bytes, from);
   }
 
-  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be forwarded */
+  /**
+   * Decrypts, verifies and stores a frame's messages as a batch, in which one signature proves a whole hash chain.
+   * @returns whether each message may be forwarded
+   */
   receiveBatch(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
     const opened = run.map((sealed) => sealed && this.#open('said', sealed));
     const list = opened.filter((bytes) => bytes !== undefined);

@@ -46,11 +46,11 @@ export interface OwnDevice {
   /** A live view of the group's saved values. */
   readonly saved: SavedValues;
   readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxSavedBytes'>;
-  /** Signs with the key of the device. */
+  /** Signs with this device's identity key. */
   readonly sign: (message: Uint8Array) => Uint8Array;
 }
 
-/** The properties that the ports of several parts have in common. */
+/** The properties that several components of a group's core all need in their ports. */
 interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
   now(): number;
   outcome(): EventOutcome;
@@ -58,7 +58,10 @@ interface Common extends Pick<CoreParts, 'our' | 'saved' | 'members' | 'log' | '
 
 /** Signs and verifies one kind of payload. */
 interface Signer {
-  /** The signature contexts: that of this protocol version first, and then those from before an upgrade. */
+  /**
+   * The signature contexts (domain-separation prefixes): that of the group's protocol version first, and then those of
+   * the versions that the group was upgraded from.
+   */
   readonly contexts: readonly Uint8Array[];
   readonly sign: (body: unknown) => Uint8Array;
   readonly isGenuine: (bytes: Uint8Array) => boolean;
@@ -69,7 +72,7 @@ export class CoreParts {
   readonly saved: SavedValues;
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
-  /** Signs a message with the key of the device, for this group. */
+  /** Signs the body of a message with this device's identity key, in this group's signature context. */
   readonly sign: (body: unknown) => Uint8Array;
   readonly event: CurrentEvent;
   readonly members: MembershipLog;
@@ -165,7 +168,10 @@ export class CoreParts {
     this.membership = this.#makeMembership(common, profile, newSecret);
   }
 
-  /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
+  /**
+   * Registers the group's built-in replicas for synchronisation with neighbours and keepers. Keepers never get the
+   * secrets of the group key.
+   */
   #addReplicas(take: (entry: Entry) => boolean): void {
     const { protocol, members, ring, kept, sync, keepers } = this;
     const { roll, more } = membershipReplicas(members, this.#signer('statement').contexts, (signed) =>

@@ -5,7 +5,10 @@ import type { EventOutcome } from './event-outcome.ts';
 export class CurrentEvent {
   /** The wall clock when the event began, in ms since 1970. */
   nowMs: number;
-  /** Set by {@link begin}, and left in place until the next event begins. */
+  /**
+   * The effects that the event has collected. {@link begin} resets them, and they stay readable until the next event
+   * begins.
+   */
   outcome!: EventOutcome;
 
   constructor(nowMs: number) {
@@ -22,7 +25,7 @@ export class CurrentEvent {
     this.outcome.saves.push([key, value]);
   }
 
-  /** Refuses the whole event. The first reason counts. */
+  /** Refuses the whole event, so that it has no effects. Of several reasons, the first is reported. */
   refuse(reason: string): void {
     this.outcome.refused ??= reason;
   }

@@ -12,16 +12,20 @@ export interface EventOutcome {
   refused: string | undefined;
   /** The writes of the event's commit. `undefined` deletes a key. */
   readonly saves: (readonly [key: string, value: unknown])[];
-  /** The saves drop content that was taken back, or the whole group, so the store has to purge its files. */
+  /**
+   * True if `saves` delete content that was taken back, or the whole group. The database then has to purge the deleted
+   * values from its files.
+   */
   isErasure?: boolean;
   /** Updates for the group's handle, and through it for the app. */
   readonly updates: GroupUpdate[];
   /** Broadcasts to all online members. A routine heartbeat is not forwarded if all members are neighbours. */
   readonly published: (readonly [mark: GossipMark, sealed: Uint8Array, isRoutine?: boolean])[];
   /**
-   * Sync packets for single neighbours. If `hasDelta`, call {@link GroupCore.delivered} once the packet has arrived.
+   * Encrypted anti-entropy packets, each for one neighbour. If `hasDelta`, call {@link GroupCore.delivered} once the
+   * packet has arrived.
    */
   readonly unicasts: { readonly to: PeerId; readonly sealed: Uint8Array; readonly hasDelta: boolean }[];
-  /** Requests to keepers, and to the stores that members have at each other. */
+  /** Requests to keepers, and to the encrypted stores that members host for each other. */
   readonly keeperRequests: KeeperRequest[];
 }

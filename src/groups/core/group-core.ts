@@ -27,9 +27,15 @@ import { APP_VALUES } from './saved-group.ts';
 import { SHARED } from '../sync/shared-data.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
-/** The interval at which shared data are polled for changes, in ms (our choice: a little less than one tick). */
+/**
+ * The interval at which the app's replicas, such as Yjs documents, are polled for changes, in ms (our choice: a little
+ * less than one tick).
+ */
 const POLL_INTERVAL_MS = 4_000;
-/** The prefix of the saved state about keepers, such as cursors. It holds for one topic, so `adopt` skips it. */
+/**
+ * The key prefix of the saved values about keepers, such as read cursors. They are valid for one protocol version's
+ * topic only, so `adopt` does not copy them at an upgrade.
+ */
 const KEEPERS = 'keeper';
 
 export class GroupCore {
@@ -68,7 +74,7 @@ export class GroupCore {
     this.roles?.review();
     if (this.membership.isIn) forks.act();
     neighbours.admit();
-    // A refused event has no effects, so its sync state must not count as reported.
+    // A refused event has no effects, so the progress of anti-entropy must not be noted as reported to the handle.
     if (event.outcome.refused === undefined) neighbours.report();
     kept.flush();
     this.roles?.voids.filter(event.outcome.updates);
@@ -78,19 +84,20 @@ export class GroupCore {
 
   /**
    * Runs the periodic work. Call it every few seconds.
-   * @param maySign `false` in a topic that this device has left by an upgrade
+   * @param maySign whether the tick may sign statements, as for a key rotation. `false` in the topic of a protocol
+   *   version from which this device has upgraded
    */
   tick(maySign: boolean = true): void {
     const { event, ring, kept, shared, neighbours, sync, ephemeral } = this.#parts;
     const { nowMs } = event;
-    // A stale key must rotate before the keepers' tick encrypts anything with it.
+    // A group key that a former member may know must rotate before the keepers' tick encrypts anything with it.
     if (maySign) this.membership.rotateIfStale();
     neighbours.catchUp(ephemeral.heartbeats.tick());
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
     neighbours.tick();
-    // A broadcast change of shared data may have missed a member. An app that opens a hundred documents ticks a hundred
-    // times, and each poll summarises all of them, so polls are rate-limited.
+    // The broadcast of a change to an app's replica may have missed a member, so those replicas are polled. An app that
+    // opens a hundred documents ticks a hundred times, and each poll summarises all of them, so polls are rate-limited.
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
       this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();
@@ -100,7 +107,7 @@ export class GroupCore {
     if (maySign) this.membership.tick();
   }
 
-  /** The wall clock of the current event. */
+  /** The wall-clock time of the current event, in ms since 1970. */
   get nowMs(): number {
     return this.#parts.event.nowMs;
   }
@@ -114,7 +121,7 @@ export class GroupCore {
     return this.#parts.event.outcome.saves.length > 0 || this.#parts.kept.blocks.hasUnsaved;
   }
 
-  /** The complete state that a group's handle needs at its start. */
+  /** The first update for a group's handle: all entries, people and map values, and the progress of anti-entropy. */
   get snapshot(): GroupUpdate {
     const { log, kept, neighbours } = this.#parts;
     return {
@@ -218,7 +225,7 @@ export class GroupCore {
     this.membership.remove(devices, unseen);
   }
 
-  /** Tells the members of a group of protocol v2 that it goes on under v3. */
+  /** Tells the members that the group has been upgraded from group protocol v2 to v3. */
   announceUpgrade(): void {
     if (this.members.isUpgraded !== false) return;
     this.append(UPGRADE_NOTICE);
@@ -246,7 +253,7 @@ export class GroupCore {
 
   // Storage.
 
-  /** Saves values for the app. `undefined` deletes one. */
+  /** Saves values for the app and the group's handle, on this device only. A value of `undefined` deletes its key. */
   save(values: Readonly<Record<string, unknown>>): void {
     for (const [key, value] of Object.entries(values)) this.#parts.event.save(APP_VALUES + key, value);
   }
@@ -257,7 +264,8 @@ export class GroupCore {
   }
 
   /**
-   * Deletes the saved values with this key prefix, by default all, and the store that this device hosts for members.
+   * Deletes the saved values with this key prefix, by default all, and the encrypted store that this device hosts for
+   * members.
    */
   wipe(prefix: string = ''): void {
     const { saved, event } = this.#parts;
@@ -265,12 +273,15 @@ export class GroupCore {
     this.keepers.wipe();
   }
 
-  /** Copies the values that the group had saved in its earlier topic, before an upgrade. */
+  /** At a protocol upgrade, copies the values that the group had saved under the previous version's topic. */
   adopt(saved: ReadonlyMap<string, unknown>): void {
     for (const [key, value] of saved) if (!key.startsWith(KEEPERS)) this.#parts.event.save(key, value);
   }
 
-  /** Merges statements and messages that members have signed in the group's earlier topic, after an upgrade. */
+  /**
+   * Merges statements and messages that did not arrive through this topic: mostly those that members still sign in the
+   * previous protocol version's topic after an upgrade.
+   */
   bring(statements: readonly Uint8Array[], messages: readonly Entry[]): void {
     const { log, kept, sync } = this.#parts;
     const isChanged = statements.length > 0 && this.membership.merge(statements);
@@ -297,8 +308,9 @@ export class GroupCore {
   }
 
   /**
-   * Lowers the retention after messages of others did not fit, so that only the newest stay. If there is nearly nothing
-   * to drop, this device stops storing messages of others, and only shows those that arrive while it runs.
+   * Lowers the retention after messages of others did not fit the group's disk quota, so that only the newest stay. If
+   * there is nearly nothing to drop, this device stops storing messages of others, and only shows those that arrive
+   * while it runs.
    */
   makeRoom(): void {
     this.setRetention(this.#parts.kept.shrink());

@@ -39,9 +39,12 @@ import { loadSchemaCode } from '../api/schema-loader.ts';
 const SYNC = 'sync';
 /** The mark of requests for a range of a file. */
 export const FILE = 'file';
-/** The key prefix under which each app of the group, by its name, saves the name of its agent on this device. */
+/**
+ * The key prefix of the saved agent names. For each app that runs in the group, the prefix and the app's name give the
+ * name of its agent on this device.
+ */
 export const APP_AGENTS = 'agents/';
-/** The pause after the keepers' code failed to load, in ms (our choice). */
+/** The least time between two attempts to load the keeper client's code, in ms (our choice). */
 const LOAD_RETRY_MS = 60_000;
 
 export interface GroupShellPort {
@@ -52,7 +55,7 @@ export interface GroupShellPort {
   readonly newSecret: () => Uint8Array;
   readonly keepers: KeeperLinks;
   readonly memberStores: MemberStores;
-  /** Signs with the key of the device. */
+  /** Signs with this device's identity key. */
   readonly sign: (message: Uint8Array) => Uint8Array;
   /** Opens a topic, together with the values that are saved under its name. */
   open(name: string, begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents): Promise<Broadcast>;
@@ -64,7 +67,7 @@ export interface GroupShellPort {
 /**
  * Starts a group from its saved values, and opens its topic.
  * @param saved the group's record on this device
- * @param isOwn whether a device is linked to this one
+ * @param isOwn whether a device belongs to the same user as this one
  */
 export async function runGroup(
   port: GroupShellPort & { readonly name: string },
@@ -93,7 +96,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   topic!: Broadcast;
   /** The name of the group's topic. */
   readonly name: string;
-  /** Called with each new neighbour. It is set once the group has been upgraded, and runs in another topic. */
+  /**
+   * Called with each new neighbour. The callback is set only on the shell of an earlier protocol version, after the
+   * group has moved to a newer version's topic.
+   */
   onMet: ((peer: PeerId) => void) | undefined;
   /** The shell of the previous protocol version's topic. It runs as long as a member may be reachable only there. */
   earlier: GroupShell | undefined;
@@ -145,19 +151,24 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   begin(values: DurableValues): this {
     this.#values = values;
     this.#core = this.#makeCore(this.#retention);
-    // Members may have left shared data in the store that this device hosts, and the keepers' code reads it.
+    // Members may have uploaded changes of the app's replicas to the encrypted store that this device hosts. Reading
+    // them takes the keeper client.
     if (values.saved.size > 0) this.#loadKeepers();
     return this;
   }
 
-  /** Starts to follow the user's friends, who may be keepers for the group, and this device's mailboxes at keepers. */
+  /**
+   * Subscribes to the list of the user's friends, who may be keepers for the group, and to this device's mailboxes at
+   * keepers.
+   */
   findKeepers(): void {
     const { keepers } = this.#port;
     const ends = [
       keepers.onFriends(() => this.#befriend()),
       keepers.onMailboxItems((...item) => this.#openMailboxItem(...item)),
     ];
-    // The subject outlives the node, which ends its groups without closing each shell.
+    // `keeperCode$` is global, and a node ends its groups without closing each shell. So the subscription ends by
+    // itself once the code has loaded, or it would leak the shell.
     const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
       if (loaded !== undefined) this.#core.keepers.attach(loaded);
       this.#befriend();
@@ -244,7 +255,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return (this.#values.saved.get('roll') as readonly Uint8Array[] | undefined) ?? [];
   }
 
-  /** The secrets of the current key that this device has. */
+  /** The secrets from which the current group key derives, as far as this device has saved them. */
   get secrets(): readonly Uint8Array[] {
     return (this.#values.saved.get('secrets') as readonly Uint8Array[] | undefined) ?? [];
   }
@@ -255,7 +266,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /**
-   * Copies all saved state of the group's earlier shell, with its signatures.
+   * At a protocol upgrade, copies the saved values of the previous version's shell. Entries and statements keep their
+   * original signatures.
    * @param values app values to save in the same commit
    */
   async adopt(old: GroupShell, values: Readonly<Record<string, unknown>>): Promise<void> {
@@ -264,7 +276,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       core.save(values);
     });
     this.#restart(false);
-    // Unread mailbox items were offered before this topic had the key for them. Subscribing anew offers them again.
+    // Unread mailbox items were offered before this shell had the secret that decrypts them. Subscribing anew offers
+    // them again.
     this.#stopFindingKeepers();
     this.findKeepers();
   }
@@ -274,7 +287,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.members;
   }
 
-  /** The entries of apps. They may be ahead of the disk, as {@link members} may. */
+  /** The log entries of the apps that run in the group. They may be ahead of the disk, as {@link members} may. */
   get apps(): AppEntries {
     return this.#core.apps;
   }
@@ -361,7 +374,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return isForwarded;
   }
 
-  /** Pre-verifies every ephemeral message, and the last stored message of each run: it proves the hash chain. */
+  /**
+   * Pre-verifies every ephemeral message, and the last stored message of each consecutive sequence, whose signature
+   * also proves the earlier ones through the hash chain.
+   */
   preverify(all: readonly BroadcastMessage[], from: PeerId): Promise<unknown> {
     const checks = all.flatMap(({ mark, payload }, i) => {
       const isNeeded = mark === 'now' || (mark === 'said' && all[i + 1]?.mark !== 'said');
@@ -371,7 +387,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return Promise.all(checks);
   }
 
-  /** Consecutive stored messages of a frame are one event and one commit. */
+  /**
+   * Handles the broadcasts of one frame. Consecutive stored messages share one event and one commit.
+   * @returns whether each broadcast may be forwarded
+   */
   receivedAll(all: readonly BroadcastMessage[], peer: PeerId): readonly boolean[] {
     const verdicts: boolean[] = [];
     while (verdicts.length < all.length) {
@@ -391,7 +410,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   receivedReceipt(from: PeerId, content: Uint8Array): void {
-    // A failure is not reported to the neighbour. A new `hello` fetches its version vector, which is a receipt, too.
+    // If the event fails, the neighbour is not told. It gets a new `hello` instead, which fetches its version vector,
+    // and that vector replaces the lost receipt.
     const answer: CommitCallback = (refused) => refused !== undefined && this.#core.refused(from);
     this.#runEvent((core) => core.receiveReceipt(from, dataIn(content)), answer);
   }
@@ -428,8 +448,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
 
   /**
    * Rebuilds the core from the saved values.
-   * @param isFull true if messages of others did not fit. The core then lowers its retention, or it would request them
-   *   for ever
+   * @param isFull true if messages of others exceeded the disk quota. The core then lowers its retention, or it would
+   *   request those messages for ever
    */
   #restart(isFull: boolean): void {
     this.#core = this.#makeCore(this.#core.retention);
@@ -464,7 +484,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       hasBegun = true;
       const outcome = this.#core.during(this.#port.clock.now(), () => run(this.#core));
       if (outcome.refused !== undefined) {
-        // Nothing of a refused event is saved, so the core must not remember a part of it either.
+        // Nothing of a refused event is saved, so a core that the event has changed is rebuilt from the saved values.
         if (this.#core.hasChanged) this.#restart(false);
         return [outcome.refused];
       }

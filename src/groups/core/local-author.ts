@@ -44,7 +44,7 @@ export interface LocalAuthorPort {
 export class LocalAuthor {
   /** Chooses the sequence number and the Lamport timestamp of this device's next message. */
   readonly numbers: OwnSequence;
-  /** The status in this device's last heartbeat. */
+  /** The user's status (the value of `group.show`) in this device's last heartbeat. */
   status: unknown = null;
   readonly #port: LocalAuthorPort;
   readonly #ordersByTime: boolean;
@@ -59,7 +59,10 @@ export class LocalAuthor {
     this.numbers = new OwnSequence(port.our, port.log, port.saved.get(NEXT_NUMBER) as number | undefined, past);
   }
 
-  /** The record that this device keeps after it has left. */
+  /**
+   * The record that this device keeps after it has left the group: its goodbyes, and its last sequence number and
+   * Lamport timestamp, which it continues from if it joins again.
+   */
   get past(): PastMembership {
     const { number, order } = this.numbers.next(0);
     return { goodbyes: this.#port.members.goodbyes, number: number - 1, order: order - 1 };
@@ -79,7 +82,8 @@ export class LocalAuthor {
     const entry = protocol.messages.signed(position, kept.apps.linked(fields), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
-    // A copy of a message that was taken back is erased as it is stored.
+    // The stored form is broadcast, not `entry`: if the entry repeats a message that was taken back, storing it has
+    // erased its content.
     const { signed: bytes } = log.get(our, entry.number) ?? entry;
     if (keepers.isAsking) keepers.run((keeperSync) => keeperSync.hurry(nowMs, 'log'));
     const sealed = bytes.length < maxRumorBytes ? ring.seal('said', bytes) : undefined;
@@ -87,12 +91,12 @@ export class LocalAuthor {
     else sync.changed();
   }
 
-  /** Broadcasts an ephemeral message. @returns its number, unless it is refused */
+  /** Broadcasts an ephemeral message. @returns its sequence number, or `undefined` if the message is refused */
   sendEphemeral(kind: string, data: unknown): number | undefined {
     const { event, keepers, membership, ephemeral, shared } = this.#port;
     if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();
     shared.sentEphemeral(kind);
-    // `gone` means that the group closes, so the last changes must reach the keepers now.
+    // The kind `gone` means that this device closes the group, so the last changes must reach the keepers now.
     if (kind === 'gone') keepers.run((keeperSync) => keeperSync.hurry(event.nowMs));
     return ephemeral.send(kind, data, event.nowMs);
   }
@@ -105,7 +109,7 @@ export class LocalAuthor {
     this.status = status;
   }
 
-  /** Sends receipts to those of these authors who are online. */
+  /** Sends delivery receipts to the given authors. Offline ones get none. */
   sendReceipts(authors: readonly PeerId[]): void {
     const { our, protocol, members, log, sync, packets } = this.#port;
     const port: ReceiptsPort = {
@@ -119,7 +123,10 @@ export class LocalAuthor {
     if (protocol.hasReceipts) sendReceipts(port, authors);
   }
 
-  /** Call it after a restore from a backup. The next message gets a number that no lost message can have. */
+  /**
+   * Call it after a restore from a backup. The next message gets a sequence number above those of all messages that
+   * this device may have signed since the backup.
+   */
   restored(): void {
     const { event, keepers } = this.#port;
     event.save(NEXT_NUMBER, this.numbers.skipTo(event.nowMs));
@@ -127,8 +134,8 @@ export class LocalAuthor {
   }
 
   /**
-   * Call it with the entries that a removal dropped. This device's count again after a new invite, so it must not reuse
-   * their numbers.
+   * Call it with the entries that a removal dropped. Dropped entries of this device become valid again if it is invited
+   * anew, so it must not reuse their sequence numbers.
    */
   dropped(entries: readonly Entry[]): void {
     const { our, event } = this.#port;

@@ -15,27 +15,43 @@ import type { MessageCodec } from '../messages/wire.ts';
 /** The key prefix of the values that the app and the handle save. */
 export const APP_VALUES = 'app/';
 /**
- * A prefix within the app's values. With the id of an erased entry: its files' hashes and keys, until their deletion.
+ * A key prefix below `APP_VALUES`, followed by the id of an erased entry. The value has the hashes and encryption keys
+ * of the entry's attachments, until those files are deleted.
  */
 export const ERASED_FILES = 'erased-files/';
-/** A prefix within the app's values: the hashes and keys of files that a merge of groups has left without a message. */
+/**
+ * A key prefix below `APP_VALUES`, for the hashes and encryption keys of files that a merge of groups has left without
+ * a message.
+ */
 export const DISCARDED_FILES = 'discarded/';
-/** A prefix that, with an author and a number, marks a message that was erased before the keepers' code had loaded. */
+/**
+ * A key prefix, followed by an author and a sequence number. It marks a message that was erased before the keeper
+ * client had loaded, and so has yet to be redacted at keepers.
+ */
 export const UNREDACTED = 'keeper-erased/';
-/** The keys of the lowest number for this device's next stored message, and of its last ephemeral number. */
+/**
+ * The database keys of the lowest sequence number that this device's next stored message may have, and of the number of
+ * its last ephemeral message.
+ */
 export const NEXT_NUMBER = 'next';
 export const LAST_EPHEMERAL = 'passing';
-/** The key of the secret with which this device opens sealed boxes from its mailboxes. */
+/** The database key of the secret with which this device opens sealed boxes from its mailboxes. */
 export const MAILBOX_SECRET = 'letters';
-/** The key of the rotation schedule, which notes since when the group uses its current secrets. */
+/** The database key of the schedule for key rotation, which notes since when the group uses its current secrets. */
 export const KEY_ROTATION = 'renewal';
-/** The key of a flag: some stored message has a form that release 8aa7245 cannot read. */
+/** The database key of a flag that is set once a stored message has a form that release 8aa7245 cannot read. */
 export const HAS_EXTENDED = 'later';
 
-/** Saved for each author who has app entries: the indexes of the blocks that hold nothing else. */
+/**
+ * The database key that lists an author's saved blocks that hold only app entries. It exists for each author who has
+ * written an app entry.
+ */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 
-/** The indexes of an author's app-only blocks in which no entry names a file. A start does not decode them. */
+/**
+ * The database key that lists an author's closed blocks: saved blocks of app entries alone, none with an attachment.
+ * Opening a group does not decode them.
+ */
 export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${author}`;
 
 type Found = Entry | ClosedBlock<Entry>;
@@ -46,7 +62,10 @@ interface StoredRun extends SavedRun {
   readonly count: number;
 }
 
-/** The runs of one author. All its entries share this one `author` string, which makes them fast to compare. */
+/**
+ * The saved blocks and single messages of one author. All of that author's entries share this one `author` string,
+ * which makes them fast to compare.
+ */
 interface AuthorRuns {
   readonly author: PeerId;
   readonly runs: StoredRun[];
@@ -57,7 +76,10 @@ export interface SavedValues extends ReadonlyMap<string, unknown> {
   lengths?(): Iterable<readonly [key: string, length: number]>;
 }
 
-/** Restores the members, the keys and the message log from the saved values. @returns the map's signed entries */
+/**
+ * Restores the membership log, the keyring and the message log from the saved values.
+ * @returns the map's signed entries
+ */
 export function restore(
   saved: SavedValues,
   codec: MessageCodec,
@@ -82,7 +104,8 @@ export function restore(
     authors.get(by) ?? authors.set(by, { author: by as PeerId, runs: [] }).get(by)!;
   let [line, prefix]: [AuthorRuns | undefined, string] = [undefined, ''];
   for (const [key, length] of saved.lengths?.() ?? lengthsIn(saved)) {
-    // The keys of one author are adjacent, so most need no parsing. This loop is half of an app's start-up time.
+    // The database keys of one author's messages are adjacent, so most need no parsing. This loop is half of an app's
+    // start-up time.
     if (line === undefined || !key.startsWith(prefix)) {
       const [kind, name = '', index] = key.split('/');
       if (kind === 'floor') log.restoreFloor(name as PeerId, saved.get(key) as number);
@@ -109,9 +132,10 @@ export function restore(
 }
 
 /**
- * Lists an author's entries by number. It sorts runs and not entries, since a full group has 40 and 10,000.
+ * Lists an author's entries by sequence number. It sorts the saved runs and not the entries, since a full group has 40
+ * runs for 10,000 entries.
  * @param closed the indexes of the blocks that may stay undecoded
- * @param upTo the author's last number that counts
+ * @param upTo the sequence number of the author's last entry that counts
  */
 function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
   const all: Found[] = [];

@@ -36,14 +36,17 @@ export type GroupUpdate =
       readonly people: readonly KnownPerson[];
       /** The values of the group's shared map, by key. */
       readonly map: ReadonlyMap<string, unknown>;
-      /** A member has upgraded the group to the next protocol version. */
+      /** True if a member has upgraded the group to the next protocol version. */
       readonly hasMoved: boolean;
     } & SyncState)
   | { readonly type: 'moved' }
   | { readonly type: 'map'; readonly map: ReadonlyMap<string, unknown> }
   | { readonly type: 'messages'; readonly entries: readonly Entry[] }
   | { readonly type: 'dropped'; readonly entries: readonly Entry[] }
-  /** App entries came or were revoked, or their holes changed. `all`, `messages` and `dropped` have none of them. */
+  /**
+   * App entries were added or revoked, or the set of known ones has become complete or incomplete. The updates `all`,
+   * `messages` and `dropped` never contain app entries.
+   */
   | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }
   | { readonly type: 'now'; readonly message: EphemeralMessage }
