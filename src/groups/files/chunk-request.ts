@@ -11,11 +11,14 @@ export interface ChunkRequest extends ChunkRange {
   readonly number: number;
   /** The one-time key that encrypts the response. */
   readonly key: Uint8Array;
-  /** The cipher that the requester prefers. */
+  /** The cipher that the requester prefers, by its number in `transfer-encryption.ts`. */
   readonly form: number;
 }
 
-/** Refusals of a request: the member does not have the range, or it is overloaded or about to get the file. */
+/**
+ * The refusals of a chunk request. `LACKS`: the member does not have the range. `BUSY`: the member is overloaded, or
+ * about to get the file, so a retry may succeed.
+ */
 export const LACKS = 'no-such-part';
 export const BUSY = 'busy';
 

@@ -31,10 +31,16 @@ const MAX_UNWRITTEN = 32;
 const SLOW_MS = 300;
 /** A request fails after this long without data, in ms. */
 const TIMEOUT_MS = 10_000;
-/** The retry delays for a member that lacked the file, and for one that may have it, in ms (our choice). */
+/**
+ * The retry delays for a member that lacked the file, and for one that was busy or whose link broke, in ms (our
+ * choice).
+ */
 const RETRY_MS = 30_000;
 const SOON_MS = 200;
-/** The first pause after a member did not know this device, in ms (our choice). It doubles up to {@link RETRY_MS}. */
+/**
+ * The first pause after a member refused a request because it does not know this device as a member yet, in ms (our
+ * choice). The pause doubles up to {@link RETRY_MS}.
+ */
 const UNKNOWN_MS = 1_000;
 
 /** The states of a chunk. */
@@ -44,7 +50,7 @@ const COMING = 1;
 const HERE = 2;
 const WRITTEN = 3;
 
-/** One member's attempt at one chunk. */
+/** The download of one chunk from one member, in one or more requests. */
 interface Attempt {
   readonly from: PeerId;
   readonly sinceMs: number;
@@ -75,7 +81,7 @@ class Download {
   /** Members that said that they lack the file, or that sent a corrupt chunk. */
   readonly lacking: Set<PeerId> = new Set();
   left: number;
-  /** Where to look for the next missing chunk. */
+  /** The chunk index at which the search for the next missing chunk starts. */
   #next = 0;
 
   constructor(file: string, here: readonly number[]) {
@@ -94,7 +100,7 @@ class Download {
     this.#states[chunk + 1] = state;
   }
 
-  /** Sets the state of a verified or corrupt chunk, unless the download was restarted since the chunk arrived. */
+  /** Records the result of a chunk's verification, unless the download was restarted since the chunk arrived. */
   checked(chunk: number, state: number): void {
     if (this.#states[chunk + 1] === HERE) this.set(chunk, state);
   }
@@ -117,7 +123,10 @@ class Download {
     }
   }
 
-  /** Picks the next chunk to request from this member. @param mayBegin false allows only a chunk that it has begun */
+  /**
+   * Picks the next chunk to request from this member.
+   * @param mayBegin false allows only a chunk that is partly requested from that member already
+   */
   chunkFor(peer: PeerId, mayBegin: boolean, nowMs: number): readonly [number, Attempt] | undefined {
     if ((this.#without.get(peer) ?? -Infinity) > nowMs) return undefined;
     const sources = new Set<PeerId>();
@@ -157,7 +166,7 @@ export class DownloadScheduler {
   readonly #windows = new Map<PeerId, RequestWindow>();
   /** The downloads, in the order in which they began. */
   readonly #files = new Map<string, Download>();
-  /** The downloads that the app waits for. They come first. */
+  /** The downloads that the app waits for. Their chunks are requested first. */
   readonly #urgent = new Set<Download>();
   /** The files that the app waits for, including those whose download has not begun. */
   readonly #awaited = new Set<string>();
@@ -293,7 +302,7 @@ export class DownloadScheduler {
     this.#ask(nowMs);
   }
 
-  /** Times out silent requests. Call it every second. */
+  /** Fails the requests that have got no data for `TIMEOUT_MS`. Call it every second. */
   tick(nowMs: number): void {
     for (const [number, { atMs, heardMs = atMs }] of this.#requests)
       if (nowMs - heardMs > TIMEOUT_MS) this.refused(number, true, nowMs);

@@ -82,11 +82,14 @@ export interface FilesPort {
   isMember(device: PeerId): boolean;
   /** Sends a chunk request to a member. Calls `answer` once. */
   tell(to: PeerId, request: Uint8Array, answer: (refused: string | undefined) => void): void;
-  /** The person who sent that file, if a message has it. */
+  /** The person who sent a file. `undefined` if no stored message names the file. */
   ownerOf(file: string): PeerId | undefined;
   /** Fetches a file from the group's keepers. `undefined` if none of them has all of it. */
   kept(file: string): Promise<Uint8Array | undefined>;
-  /** Copies a file that this device sent from another group. Never rejects. @returns whether it is yet to come */
+  /**
+   * Copies a file that this device has sent in this group from another of the node's groups. Never rejects.
+   * @returns whether the other group is still downloading the file, so that the copy follows soon
+   */
   copy(file: string): Promise<boolean>;
   /** Called when a file is complete on this device. */
   arrived(file: string): void;

@@ -39,12 +39,18 @@ import { preferredCipher, KEY_BYTES, open, seal, TAG_BYTES } from './transfer-en
 import type { FileSource, FileStore } from './storage/file-store.ts';
 
 const TICK_MS = 1_000;
-/** How long members get before keepers are asked for a file, and the retry delay for keepers, in ms (our choice). */
+/**
+ * How long a download waits for members before it asks keepers for the file, and the retry delay for keepers, in ms
+ * (our choice).
+ */
 const KEEPERS_MS = 2_000;
 const KEEPERS_RETRY_MS = 60_000;
-/** The most bytes that are read from disk for one member at a time: as many as an honest one requests. */
+/** The most bytes that are read from disk for one member at a time: the largest request window of a correct member. */
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
-/** The most attachments of this run that are remembered (our choice: more than a user picks before sending). */
+/**
+ * The most files whose latest attachment is remembered in `#attached` (our choice: more than a user picks before
+ * sending).
+ */
 const MAX_ATTACHED = 1_024;
 
 /** A download that the app has asked for, or that runs automatically. */
@@ -80,7 +86,10 @@ export class Files {
   readonly #loads = new Map<string, Load>();
   /** The bytes that are being read from disk for each member. */
   readonly #servingBytes = new Map<PeerId, number>();
-  /** The key of the last attachment that this run made of each file. */
+  /**
+   * For each file attached since the start, the encryption key of its latest attachment. It tells a file that was
+   * attached again from one that was taken back.
+   */
   readonly #attached = new Map<string, string>();
   /** Rejects each call of `take` that is still reading its source. */
   readonly #taking = new Set<(error: Error) => void>();
@@ -128,7 +137,8 @@ export class Files {
   /** Stores content as a file of this device. @returns its content address */
   async take(source: FileSource): Promise<string> {
     if (this.#isClosed) throw closed();
-    // A stream may pause for ever, so a close does not wait for the store's answer.
+    // A stream may pause for ever, so `close` rejects this promise, and does not wait for the file store to finish
+    // reading.
     const file = await new Promise<string>((resolve, reject) => {
       this.#taking.add(reject);
       void this.#store
@@ -262,7 +272,7 @@ export class Files {
     this.#end(file, stopped());
   }
 
-  /** Gives the scheduler the members that are online now. */
+  /** Tells the download scheduler the members that are online now. */
   peersChanged(): void {
     const { online, parcels } = this.#port;
     if (this.#scheduler.isEmpty) return;
@@ -314,7 +324,7 @@ export class Files {
     await this.#store.remove();
   }
 
-  /** Checks a whole file, so that one that was changed or moved on disk is downloaded again. */
+  /** Checks that a complete file is intact, so that one that was changed or moved on disk is downloaded again. */
   async #check(file: string): Promise<void> {
     const wasWhole = this.isWhole(file);
     await this.#store.check?.(file).catch(notRead);
@@ -326,7 +336,10 @@ export class Files {
     return this.isWhole(file) || this.#scheduler.has(file, chunk);
   }
 
-  /** The refusal for a chunk that is not here. If the file is partial, this also resumes its download. */
+  /**
+   * The reason with which to refuse a request for a chunk that this device lacks. If the file is partial, this also
+   * resumes its download.
+   */
   #lacks(file: string): string {
     if (!this.#store.files.has(file)) return LACKS;
     this.load(file);
@@ -452,7 +465,7 @@ export class Files {
       if (this.#loads.has(file)) this.#leaveOut(file);
       await this.#store.remove(file);
     }
-    // Downloads that have just begun may not be in the store's list yet.
+    // Downloads that have just begun may not be in the file store's list yet.
     this.#takenBytes =
       bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
   }

@@ -20,7 +20,7 @@ import { sourceOf } from './attach-source.ts';
 /** A file to delete, because its messages were taken back. */
 export interface Erasure {
   readonly file: string;
-  /** The keys of the file's attachments in those messages. */
+  /** The encryption keys of the file's attachments in the taken-back messages. */
   readonly keys: readonly string[];
   /** True if this user took one of the messages back. Otherwise, a file that this device attached stays. */
   readonly isOurs: boolean;
@@ -69,7 +69,7 @@ export class GroupFiles {
   #isClosed = false;
   /** True if the app has opened the group, and the downloads of the last run have yet to be resumed. */
   #mayResume = false;
-  /** The group has closed, or was left. */
+  /** True once the group has closed, or was left. */
   protected hasEnded = false;
 
   constructor(port: GroupFilesPort) {
@@ -79,7 +79,7 @@ export class GroupFiles {
   use({ keep, ...limits }: FilesLimits): void {
     this.#limits = { ...this.#limits, ...(keep !== undefined && { quota: keep }), ...limits };
     this.#mayResume = true;
-    // The group's messages, which show whether it has files, are there a microtask later.
+    // The group's messages, which show whether it has files, are loaded a microtask later.
     void Promise.resolve().then(() => this.peersChanged());
   }
 
@@ -200,7 +200,10 @@ export class GroupFiles {
     erased.catch((cause: unknown) => this.#warnNotErased(cause));
   }
 
-  /** Resolves once the deletions that {@link erase} has begun are over. A failure is an event. */
+  /**
+   * Resolves once the deletions that {@link erase} has begun are over. A failure does not reject, and reaches the app
+   * as a `not-saved` event.
+   */
   async erased(): Promise<void> {
     await this.#files?.catch(() => undefined);
     await this.#deletions;
@@ -282,7 +285,7 @@ export class GroupFiles {
     this.#port.opened();
     opening.then(
       (files) => files.resume(this.#loadedBytes),
-      // The next call tries again.
+      // After a failure to open the files, the next call tries again.
       () => this.#files === opening && (this.#files = undefined),
     );
     return opening;

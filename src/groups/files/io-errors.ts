@@ -1,4 +1,7 @@
-/** The errors of loading, reading and writing files. Only the on-demand code for files has them. */
+/**
+ * The errors of loading, reading and writing files. They are apart from `file-errors.ts`, so that a page loads them
+ * only with `files.ts`.
+ */
 import { HearsayError } from '../../base/errors.ts';
 
 export function stopped(): HearsayError {

@@ -15,7 +15,7 @@ export function hasAes(): boolean {
   return true;
 }
 
-/** @returns the ciphertext, and the authentication tag */
+/** Encrypts with AES-256-GCM. @returns the ciphertext, and the authentication tag */
 export function sealAes(key: Uint8Array, nonce: Uint8Array, bytes: Uint8Array): Promise<readonly Uint8Array[]> {
   const cipher = createCipheriv(AES, key, nonce);
   const sealed = cipher.update(bytes);
@@ -23,7 +23,7 @@ export function sealAes(key: Uint8Array, nonce: Uint8Array, bytes: Uint8Array): 
   return Promise.resolve([sealed, cipher.getAuthTag()]);
 }
 
-/** @returns the plaintext in pieces, or `undefined` if authentication fails */
+/** Decrypts with AES-256-GCM. @returns the plaintext in pieces, or `undefined` if authentication fails */
 export function openAes(
   key: Uint8Array,
   nonce: Uint8Array,

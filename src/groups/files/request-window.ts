@@ -12,7 +12,8 @@ const QUEUE_MS = 30;
 const MIN_REQUEST_BYTES: number = 8 * 1024;
 const MAX_REQUEST_BYTES: number = 256 * 1024;
 /**
- * A small request counts as this many bytes: at most 512 are open, and small images still fill the link (our choice).
+ * The least bytes that a request counts against the window. So at most 512 requests are open, and small images still
+ * fill the link (our choice).
  */
 const COUNTED_BYTES: number = 2 * 1024;
 /** The number of requests into which the window is divided. */
@@ -20,7 +21,7 @@ const REQUESTS_PER_WINDOW = 4;
 const FIRST_WINDOW: number = REQUESTS_PER_WINDOW * MIN_REQUEST_BYTES;
 /** The smallest window has two requests, or the link would idle between them. */
 const MIN_WINDOW: number = 2 * MIN_REQUEST_BYTES;
-/** The largest window, which is as much as a crash may lose (our choice: half a percent of a video). */
+/** The largest window, in bytes. A crash may lose that much of a download (our choice: half a percent of a video). */
 const MAX_WINDOW: number = REQUESTS_PER_WINDOW * MAX_REQUEST_BYTES;
 /**
  * The largest window on a relayed link. Such links start fast, and are then throttled to 128 KiB a second, at which a
@@ -29,7 +30,10 @@ const MAX_WINDOW: number = REQUESTS_PER_WINDOW * MAX_REQUEST_BYTES;
 const RELAYED_WINDOW: number = 3 * MIN_REQUEST_BYTES;
 /** The factor by which the window's growth slows once a queue has formed. */
 const GROWTH_DIVISOR = 4;
-/** A sample counts for one to two of these periods, in ms: a phone that leaves the house has another network. */
+/**
+ * The period of the bandwidth and delay samples, in ms. A sample expires after one to two periods, since a phone may
+ * move to another network.
+ */
 const SAMPLE_PERIOD_MS = 3_000;
 
 /** The highest bandwidth and the lowest delay of one sample period. */
@@ -49,7 +53,10 @@ export class RequestWindow {
   #now: Best = { bytesPerMs: 0, waitMs: Infinity };
   #before: Best = this.#now;
   #sinceMs = -Infinity;
-  /** Whether a queue has ever formed, and whether the last response was delayed by one. */
+  /**
+   * Whether a queue has ever formed on the link, which ends slow start, and whether the last response was delayed by
+   * one.
+   */
   #isFull = false;
   #isLate = false;
 
@@ -90,7 +97,7 @@ export class RequestWindow {
     this.#window = Math.min(MAX_WINDOW, Math.max(MIN_WINDOW, fits, more));
   }
 
-  /** Frees the window's share of a request that has ended. */
+  /** Frees the bytes that a finished or failed request has counted against the window. */
   ended(bytes: number): void {
     this.#askedBytes -= roomFor(bytes);
   }

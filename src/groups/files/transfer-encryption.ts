@@ -6,7 +6,7 @@ import { hasAes, openAes, sealAes } from '#ciphers';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 
-/** The ciphers, by their `form` on the wire. */
+/** The numbers that name the ciphers on the wire, in the field `form`. */
 const AES = 0;
 const CHACHA = 1;
 
@@ -33,7 +33,7 @@ export async function seal(
   bytes: Uint8Array,
 ): Promise<readonly [number, readonly Uint8Array[]]> {
   if (preferred === AES && hasAes()) return [AES, await sealAes(key, NONCE, bytes)];
-  // The ciphertext is in a borrowed buffer, and leaves in several messages, so it is copied.
+  // The ciphertext is copied, since its buffer will be reused before all messages of the transfer are sent.
   return [CHACHA, [primitives().seal(key, NONCE, bytes, NONE).slice()]];
 }
 
@@ -43,7 +43,7 @@ export async function open(
   key: Uint8Array,
   pieces: readonly Uint8Array[],
 ): Promise<readonly Uint8Array[] | undefined> {
-  // A page on http never asks for AES.
+  // A page on plain HTTP has no AES, and never asks for it, so such a response fails below.
   if (form === AES && hasAes()) return openAes(key, NONCE, pieces);
   const bytes = form === CHACHA ? primitives().open(key, NONCE, concat(pieces), NONE) : undefined;
   return bytes && [bytes];

@@ -16,9 +16,9 @@ export const US: string = 'f'.repeat(64);
 export const SOMEBODY: string = '0'.repeat(64);
 
 /**
- * The sender with the most bytes loses the oldest file first, so no member can push out the files of others. Files that
- * this device attached are never evicted.
- * @param newest stays, however large it is, since it was just requested
+ * Chooses files to evict until those of others fit `maxBytes`. The sender with the most bytes loses the oldest file
+ * first, so no member can push out the files of others. Files that this device attached are never evicted.
+ * @param newest a file that stays, however large it is, since it was just requested
  * @returns the files to evict
  */
 export function filesToEvict(

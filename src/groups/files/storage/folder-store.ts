@@ -1,10 +1,10 @@
 /**
  * Stores a group's files in a folder, in Node. `<file>` has the plain content, and `<file>.part` the sender and the
- * hash list. That is renamed to `<file>.whole` once the content is durable. So after a crash each chunk of a partial
- * file is verified again, and a power cut leaves no corrupt file.
+ * hash list. The latter is renamed to `<file>.whole` once the content is durable. So after a crash each chunk of a
+ * partial file is verified again, and a power cut leaves no corrupt file.
  *
- * Apps get the path of a whole file, so it is read-only, and its modification time is a full hour. A file with another
- * time was written to since, and is hashed again before it is used.
+ * Apps get the path of a whole file, so it is read-only, and its modification time is rounded down to a full hour. A
+ * file with another time was written to since, and is hashed again before it is used.
  */
 import { chmodSync, openAsBlob, readSync, utimesSync, writevSync } from 'node:fs';
 import {
@@ -63,14 +63,17 @@ const NEW = 'new-';
 const MAX_OPEN = 8;
 /** The size of the sender's id, which precedes the hash list in `<file>.part`. */
 const SENDER_BYTES = 32;
-/** After I/O slower than this, in ms, the thread pool is used. Otherwise a synchronous call is faster (our choice). */
+/**
+ * After a read or write that took longer than this, in ms, the next one uses the thread pool. Otherwise a synchronous
+ * call is faster (our choice).
+ */
 const SLOW_MS = 30;
 /** Only the owner may read and write files, as with `dir`. */
 const MODE = 0o600;
 const READ_ONLY = 0o400;
 const HOUR_MS = 3_600_000;
 
-/** The default quota for files of others (our choice: hundreds of photos, or one video). */
+/** The default quota for files of others, in bytes (our choice: hundreds of photos, or one video). */
 export function affordedBytes(): Promise<number> {
   return Promise.resolve(2 ** 30);
 }
@@ -248,7 +251,7 @@ class Folder implements FileStore {
 
   async write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void> {
     const handle = await this.#handle(file);
-    // The user has attached the same file meanwhile.
+    // The user has attached the same file meanwhile, so the downloaded chunk is not needed.
     if (this.#isWhole(file)) return;
     const place = chunk * CHUNK_BYTES;
     const written = await this.#timed(
@@ -280,7 +283,8 @@ class Folder implements FileStore {
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
     if (before === undefined || before.isWhole) return Promise.resolve();
-    // The file is readable from now on, and a later change of its time would invalidate its Blobs.
+    // The file is readable from now on, and a later change of its modification time would invalidate its Blobs. So that
+    // time is set first.
     this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
@@ -306,7 +310,7 @@ class Folder implements FileStore {
       utimesSync(this.pathOf(file), hour, hour);
       chmodSync(this.pathOf(file), READ_ONLY);
     } catch {
-      // Some file systems support neither call. Then each check hashes the file.
+      // Some file systems cannot set a file's time or mode. Then each integrity check hashes the file.
     }
   }
 

@@ -20,7 +20,10 @@ export { videoAddress } from '../streaming/video-source.ts';
 /** The share of the origin's storage quota that files may take (our choice). */
 const SHARE = 1 / 4;
 const MOST_BYTES: number = 2 ** 30;
-/** Files up to this size are readable before they are written, which takes a browser longer than the download. */
+/**
+ * Files up to this size are readable before they are written to IndexedDB, which takes a browser longer than
+ * downloading them.
+ */
 const SHOWN_BYTES: number = 32 * 2 ** 20;
 /** The most chunks that are read in one request. */
 const AT_ONCE = 16;
@@ -43,7 +46,7 @@ export function paysForData(): boolean {
   return connection?.type === 'cellular' || connection?.saveData === true;
 }
 
-/** A page has no paths. */
+/** A stub for the function of folder-store.ts that derives a name and a media type from a path. A page has no paths. */
 export function aboutPath(_path: string): { readonly name: string; readonly type: string } {
   return { name: '', type: '' };
 }
@@ -60,7 +63,10 @@ export async function openFileStore(dir: string, group: string, _isGuest?: boole
 class PageFiles implements FileStore {
   readonly files: Map<string, StoredFile>;
   readonly #db: IndexedDbLevel;
-  /** Chunks of small files that are not written yet, by file. The browser moves them from RAM to its disk. */
+  /**
+   * Chunks of small files that are not written yet, by file. They are Blobs, which the browser may move from RAM to its
+   * disk.
+   */
   readonly #fresh = new Map<string, Map<number, Blob>>();
   readonly #writing = new Map<string, Promise<unknown>[]>();
   readonly #locks = new FileLocks();
@@ -100,7 +106,7 @@ class PageFiles implements FileStore {
         await this.#put(keyOf(file, chunk), new Uint8Array(await blob.arrayBuffer()));
       await this.#finish(file);
     } catch (error) {
-      // A partial file would only occupy the space that was too small for all of it.
+      // The write has probably failed for lack of space, so the chunks written so far are deleted.
       await this.#remove(file).catch(() => undefined);
       throw error;
     }
@@ -212,7 +218,10 @@ class PageFiles implements FileStore {
     await this.#db.close();
   }
 
-  /** Runs work on the database. Browsers close those of a background page, so it retries once on a new connection. */
+  /**
+   * Runs work on the database. Browsers close the database connections of a background page, so a failure is retried
+   * once on a new connection.
+   */
   async #use<T>(work: (db: IndexedDbLevel) => Promise<T>): Promise<T> {
     try {
       return await work(this.#db);

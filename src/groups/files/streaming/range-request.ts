@@ -23,7 +23,7 @@ export interface ByteRange {
 
 /**
  * Reads the header `Range` of HTTP (RFC 9110, section 14).
- * @returns `undefined` if the browser wants all of it, or several parts. `'none'` if there is no such part
+ * @returns `undefined` if the browser wants the whole file, or several ranges. `'none'` if the range is unsatisfiable
  */
 export function rangeOf(header: string | null | undefined, size: number): ByteRange | 'none' | undefined {
   const [, from = '', to = ''] = /^bytes=(\d*)-(\d*)$/.exec(header ?? '') ?? [];

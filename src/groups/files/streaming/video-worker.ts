@@ -6,7 +6,7 @@ import { isFile, sizeOf } from '../attachment.ts';
 import { VIDEO_PATH, headOf, rangeOf } from './range-request.ts';
 import type { VideoResponse, VideoRequest } from './range-request.ts';
 
-/** The DOM's types lack those of service workers. */
+/** A service worker's `ExtendableMessageEvent`. It and the types below are declared here, since the DOM's lack them. */
 interface Waiting extends MessageEvent {
   waitUntil(work: Promise<unknown>): void;
 }
