@@ -9,7 +9,10 @@ import { idOf, isTakeBack } from '../messages/log.ts';
 import type { MessageChange, Entry } from '../messages/log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/** Deletes a pending message and its files. It is in no log yet, so no take-back would erase it. */
+/**
+ * Deletes a message that waits to be copied into this group, and its files. The message is in no log yet, so no
+ * take-back would erase it.
+ */
 export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, origin: string): void {
   const all = pendingCopiesIn(group);
   const dropped = all.filter((one) => one.origin === origin);
@@ -20,8 +23,8 @@ export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, o
 }
 
 /**
- * Builds the edit or take-back of a message of this user that is stored beyond `latest`. A take-back may also name a
- * pruned message, by its id alone.
+ * Builds the edit or take-back of a message of this user that is stored, but too old for `history` under the option
+ * `latest`. A take-back may also name a pruned message, by its id alone.
  * @returns `undefined` for any other id, and for a message that is taken back already
  */
 export function changeOutsideHistory(

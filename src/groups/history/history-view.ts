@@ -34,7 +34,7 @@ export class HistoryView<T> {
   /** Applies the options with which the app opens the group, perhaps not for the first time. */
   use({ schema, latest }: Pick<GroupOptions<T>, 'schema' | 'latest'>): void {
     if (schema !== undefined) this.show(this.history.reread({ schema }));
-    // A second opener never shortens the history, because the first may rely on all of it.
+    // Opening the group again never shortens the history, because the first caller may rely on all of it.
     if (latest === undefined || !this.#isOpened) this.history.showOlder(latest);
     this.#isOpened = true;
     this.listSoon();

@@ -25,7 +25,10 @@ import { schemaCode } from '../api/schema-loader.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** A message that the user wrote in a private group, before joining this one. It waits to be appended here. */
+/**
+ * A message that the user wrote alone in a group of the same name, which this joined group has replaced. It waits to be
+ * appended to this group's log.
+ */
 export interface PendingMessage {
   readonly key: string;
   readonly data: unknown;
@@ -41,7 +44,7 @@ interface Stored<T> {
   readonly id: string;
   readonly entry: Entry;
   readonly isNew: boolean;
-  /** See {@link CausalOrder.rankOf}. */
+  /** The message's sort key, usually its Lamport timestamp. See {@link CausalOrder.rankOf}. */
   rank: number;
   /** The message has been emitted to the app. */
   isShown: boolean;
@@ -70,14 +73,17 @@ export class History<T> {
   readonly #changes = new ChangeIndex();
   #receipts = new Receipts(undefined);
   readonly #copies = new Copies((one, other) => this.#senders.personOf(one) === this.#senders.personOf(other));
-  /** The highest number that has arrived from each author, shown or not. */
+  /** The highest sequence number that has arrived from each author, whether the app sees that entry or not. */
   readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
-  /** The pending messages of {@link setPending}, in order. */
+  /** The user's messages that wait to be copied into this group's log, in order. See {@link PendingMessage}. */
   #pending: Stored<T>[] = [];
   readonly #older = new OlderMessages();
   /** Late arrivals that sort among the older messages that are not shown yet. {@link showOlder} lists them. */
   #early: Stored<T>[] = [];
-  /** The rank at which the visible history begins. `undefined` until the app has opened the group. */
+  /**
+   * The sort key, usually a Lamport timestamp, at which the visible history begins. `undefined` until the app has
+   * opened the group.
+   */
   #fromRank: number | undefined;
 
   /** @param name the display name of this device's user */
@@ -145,7 +151,8 @@ export class History<T> {
   }
 
   /**
-   * Takes all stored entries. Those before the visible history are not decoded until {@link showOlder} needs them.
+   * Loads the entries of a core that has started, or was rebuilt from disk. Those before the visible history are not
+   * decoded until {@link showOlder} needs them.
    * @returns messages that can be shown for the first time, in order
    */
   restore(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
@@ -176,7 +183,8 @@ export class History<T> {
     while (taken.length < count) {
       const entry = this.#older.takeNewest((one) => this.#order.rankFor(one));
       if (entry === undefined) break;
-      // A change sorts after its target, so going backwards it is indexed before the target is read.
+      // Entries come newest first, and a change sorts after its target. So each change is indexed before its target is
+      // shown.
       this.#changes.add(entry);
       take(entry);
       this.#fromRank = this.#order.rankOf(entry);
@@ -190,7 +198,10 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** Sets the pending messages. The app has seen them, so each stays visible until {@link add} brings its entry. */
+  /**
+   * Sets the messages that wait to be copied into this group's log. The app has seen them, so each stays visible until
+   * {@link add} brings its entry.
+   */
   setPending(pending: readonly PendingMessage[]): void {
     this.#drop(this.#pending.splice(0));
     this.#pending = pending.map(({ key, data, at, origin, changes }) => {
@@ -237,7 +248,7 @@ export class History<T> {
     const stored = this.#stored.get(id);
     if (stored?.message?.from.me !== true) return undefined;
     const { number, origin, signed } = stored.entry;
-    // A pending message gets another id when it is appended, so a change names its origin.
+    // A pending message gets another id when it is appended to the log, so a change names it by its `origin`.
     if (number === 0) return origin === undefined ? undefined : { id: origin };
     return { id, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
   }
@@ -247,19 +258,20 @@ export class History<T> {
     this.#receipts = new Receipts(saved);
   }
 
-  /** All receipts, as plain data. */
+  /** All delivery receipts by person, as plain data to save. */
   get receipts(): Readonly<Record<PeerId, ReceiptNumbers>> {
     return this.#receipts.all;
   }
 
-  /** Notes that a person has this user's messages up to these numbers. @returns whether any number rose */
+  /** Notes that a person has this user's messages up to these sequence numbers. @returns whether any number rose */
   addReceipt(id: PeerId, numbers: ReceiptNumbers): boolean {
     const person = this.#senders.personOf(id);
     if (person === undefined || person.devices.includes(this.#senders.self.id)) return false;
     const ours = Object.entries(numbers).filter(([author]) => this.#senders.get(author as PeerId)?.me === true);
     const advances = this.#receipts.add(person.id, Object.fromEntries(ours));
     for (const [author, after, upTo] of advances) {
-      // The range has gaps, such as the entries of apps, and after a restore it can be far longer than the history.
+      // The range of sequence numbers has gaps, such as the entries of apps, and after a restore it can be far longer
+      // than the history. Then the stored ids are scanned instead.
       const ids =
         upTo - after <= this.#stored.size
           ? Array.from({ length: upTo - after }, (_, i) => idOf(author, after + 1 + i))
@@ -274,7 +286,8 @@ export class History<T> {
     const dropped = entries.flatMap(({ author, number }) => this.#stored.get(idOf(author, number)) ?? []);
     this.#drop(dropped);
     for (const { entry } of dropped) this.#refresh(this.#changes.drop(entry) ?? '');
-    // Without older messages, the app cannot scroll to the late arrivals, so they are listed now.
+    // Once no older messages are left, the app will not call `showOlder`, so the late arrivals that sorted among them
+    // are listed now.
     if (this.#early.length > 0 && !this.hasOlder) this.showOlder(0);
   }
 
@@ -343,7 +356,8 @@ export class History<T> {
     for (let i = 0; i < entries.length; i += 1) {
       const { author, number } = entries[i]!;
       const next = entries[i + 1];
-      // A start passes all stored entries, so only the last of an author's run is looked up.
+      // Opening a group passes all stored entries, so for speed only the last of an author's consecutive ones is
+      // compared.
       if (next?.author === author && next.number > number) continue;
       if (number > (this.lastNumbers.get(author) ?? 0)) this.lastNumbers.set(author, number);
     }
@@ -389,7 +403,10 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** Computes the rank and the `message` of a stored entry. @returns whether the app may see it */
+  /**
+   * Computes a stored entry's sort key, and the `message` that the app sees, with edits and the schema applied.
+   * @returns whether the app may see it
+   */
   #read(stored: Stored<T>): boolean {
     const { id, entry, isNew, isReported } = stored;
     const { author, data, at, order, seenAt = at } = entry;
@@ -408,8 +425,8 @@ export class History<T> {
     const value = changed ?? this.#validated(data, isReported ? undefined : from.id);
     stored.isReported ||= value === undefined;
     if (value !== undefined)
-      // A clock that was ahead affects the order, but `at` never shows a future date. Under v1 the rank is a time, and
-      // more reliable than the message's own.
+      // A clock that was ahead affects the order, but `at` never shows a future date. Under group protocol v1 the rank
+      // is a wall-clock time, corrected by the author's later messages, so it replaces the signed time.
       stored.message = {
         id,
         from,
@@ -476,7 +493,10 @@ export class History<T> {
   }
 }
 
-/** Edits, take-backs, erased entries and the notice of a protocol upgrade are entries, but no messages. */
+/**
+ * Whether an entry is a message for the app to show. Edits, take-backs, erased entries and the notice of a protocol
+ * upgrade are not.
+ */
 function isForReaders(entry: Entry): boolean {
   return entry.changes === undefined && entry.takeBack === undefined && !isUpgradeNotice(entry);
 }
@@ -497,7 +517,8 @@ function firstShown<T>(read: readonly Stored<T>[]): readonly Message<T>[] {
 }
 
 /**
- * The total order of messages, equal at all members: by rank, then by the authors' clocks, then by author and number.
+ * The total order of messages, equal at all members: by rank (usually the Lamport timestamp), then by the authors'
+ * clocks, then by author and number.
  */
 function inOrder<T>(a: Stored<T>, b: Stored<T>): number {
   return a.rank - b.rank || timeOfTie(a.entry) - timeOfTie(b.entry) || (a.id < b.id ? -1 : 1);

@@ -15,16 +15,20 @@ import type { Entry } from '../messages/log.ts';
 import { MAX_RECEIPT_DEVICES, numbersOf } from '../messages/receipts.ts';
 import { isRecord } from '../sync/summaries.ts';
 
-/** The number of the last message that the user has read, by the start of its author's id. */
+/**
+ * Read marks: for each author, by a prefix of its id, the sequence number of the last message that the user has read.
+ */
 type Marks = Readonly<Record<string, number>>;
 /** A mute that applies on all of the user's devices. The higher version wins, and at equal versions muting does. */
 type Mute = readonly [isMuted: boolean, version: number];
 type Values = Readonly<Record<string, unknown>>;
 
-/** The state that all devices of the user replicate. */
+/** The read marks, receipts and mutes of one group, which all devices of the user replicate. */
 export interface PersonalState {
   readonly read: Marks;
-  /** The marks at the time when the user joined (`PersonalStore.#baseline`). `null` until this device knows them. */
+  /**
+   * The read marks at the time when the user joined (`PersonalStore.#baseline`). `null` until this device knows them.
+   */
   readonly baseline: Marks | null;
   /** Receipts: by person, the last number that the person has from each of this user's devices. */
   readonly got: Values;
@@ -38,10 +42,16 @@ export interface PersonalPort<T> {
   changed(shown: readonly Message<T>[]): void;
 }
 
-/** Keys among the app's values. Data format 5 and earlier have one position in the history under `read`. */
+/**
+ * The database keys of the personal state, among the app's saved values. Data format 5 and earlier have no read marks
+ * by author, but one position in the history under `read`.
+ */
 const [MARKS, POSITION, GOT, MUTED, MUTES] = ['marks', 'read', 'got', 'muted', 'mutes'] as const;
 const BASELINE = 'baseline';
-/** Hex digits of an author's id in the marks, which every device of the user stores for every group. */
+/**
+ * How many hex digits of an author's id the read marks use. A prefix saves space, since every device of the user stores
+ * the marks of every group.
+ */
 const AUTHOR_DIGITS = 16;
 
 export class PersonalStore<T> {
@@ -49,16 +59,16 @@ export class PersonalStore<T> {
   #shell!: GroupShell;
   #marks: Marks | undefined;
   /**
-   * Marks the history from before the user joined, which is not unread. Devices merge it by the lowest number, so one
-   * that joins late does not mark messages that are unread on the others. `null` while this device waits for the
-   * baseline of another device of the user.
+   * Each author's last sequence number when the user joined. Earlier messages never count as unread. The user's devices
+   * merge baselines by the lowest number, so a device that joins late does not hide messages that are unread on the
+   * others. `null` while this device waits for the baseline of another device of the user.
    */
   #baseline: Marks | null = {};
   #mutes: PersonalState['mutes'] = {};
   muted: ReadonlySet<PeerId> = new Set();
   #hasUnsavedReceipts = false;
   readonly #changes = new Subject<void>();
-  /** Emits when {@link state} has changed on this device. */
+  /** Emits when the read marks, receipts or mutes in {@link state} have changed on this device. */
   readonly changes$: Observable<void> = this.#changes.asObservable();
 
   constructor(port: PersonalPort<T>) {
@@ -100,7 +110,7 @@ export class PersonalStore<T> {
     if (await this.#raiseMarks(this.#lastNumbers)) this.#changes.next();
   }
 
-  /** The user has just joined, so the history up to here is not unread. */
+  /** Call it when the user has just joined, so that the messages so far do not count as unread. */
   async setBaseline(): Promise<void> {
     this.#baseline = this.#lastNumbers;
     this.#port.changed([]);
@@ -167,7 +177,7 @@ export class PersonalStore<T> {
     return this.#port.command((core) => core.save({ [MARKS]: this.#marks, [BASELINE]: this.#baseline }));
   }
 
-  /** @returns whether any mark rose */
+  /** Advances the read marks, and saves them. @returns whether any mark rose */
   async #raiseMarks(marks: Marks): Promise<boolean> {
     const before = this.#marks ?? {};
     const higher = Object.entries(marks).filter(([author, last]) => last > (before[author] ?? 0));

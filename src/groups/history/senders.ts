@@ -18,7 +18,7 @@ export class Senders {
     this.self = { id: our, name, me: true };
   }
 
-  /** Replaces the known people, the muted ones, or both. An `undefined` argument leaves its part unchanged. */
+  /** Replaces the known people, the muted ones, or both. An `undefined` argument leaves that list unchanged. */
   update(people: readonly KnownPerson[] | undefined, muted: ReadonlySet<PeerId> = this.#muted): void {
     if (people !== undefined)
       this.#people = new Map(people.flatMap((person) => person.devices.map((device) => [device, person])));
