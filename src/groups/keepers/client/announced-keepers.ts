@@ -5,7 +5,7 @@
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 
-/** The prefix of the map's keys for keepers. A keeper's id follows it. */
+/** The prefix of the keys under which the group's shared map has keepers' addresses. A keeper's id follows it. */
 export const ANNOUNCED_KEEPERS = 'keeper/';
 /** The most addresses of one keeper: as many as a node announces. */
 const MAX_ADDRESSES = 8;
@@ -20,7 +20,7 @@ interface Notes {
 
 export class AnnouncedKeepers {
   readonly #map: () => Notes | undefined;
-  /** The addresses that friends have reported, and that are not in the map yet. */
+  /** The addresses that friends have reported, and that are not in the group's shared map yet. */
   readonly #pending = new Map<PeerId, readonly string[]>();
 
   /** @param map returns `undefined` in a group without a shared map */
@@ -28,7 +28,7 @@ export class AnnouncedKeepers {
     this.#map = map;
   }
 
-  /** The addresses of each keeper that the map names. */
+  /** The addresses of each keeper that the group's shared map names. */
   get all(): ReadonlyMap<PeerId, readonly string[]> {
     const told = [...(this.#map()?.values ?? [])].flatMap(([key, value]) => {
       const keeper = key.slice(ANNOUNCED_KEEPERS.length);

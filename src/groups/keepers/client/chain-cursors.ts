@@ -3,7 +3,7 @@ import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { START } from './store-state.ts';
 import type { ChainCursor, RemoteChain, RemoteStore } from './store-state.ts';
 
-/** Saved cursors of one group (our choice: enough for 500 documents at 8 members). */
+/** The most saved read cursors of one group (our choice: enough for 500 documents at 8 members). */
 const MAX_CURSORS = 4_096;
 
 type Port = Pick<KeeperSyncPort, 'remember' | 'forget'>;

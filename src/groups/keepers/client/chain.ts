@@ -15,11 +15,11 @@ export interface ChainItem {
 }
 
 export interface ResolvedChain {
-  /** The items that add up to the newest state, in order. */
+  /** The items that add up to the replica's newest state, in order. */
   readonly items: readonly ChainItem[];
   /** The hashes of the items that no other one names. There are several if two devices wrote concurrently. */
   readonly ends: readonly string[];
-  /** The hashes of items that are needed, and not there. */
+  /** The hashes of items that another item links to, and that are missing. */
   readonly missing: readonly string[];
 }
 

@@ -1,7 +1,8 @@
 /**
- * Tracks keepers that only a departed member had announced. Its entries of the map end with its membership, and a
- * mailbox item can report that departure ahead of the store with its last messages and statements. So this device reads
- * such a keeper's stores to their end, also after a restart, and uploads nothing there. Sans-I/O.
+ * Tracks keepers that only a departed member had announced. A member's entries in the shared map vanish when it leaves,
+ * and a mailbox item can report the departure before this device has read the member's last messages and statements
+ * from the keeper. So this device reads such a keeper's stores to their end, also after a restart, and uploads nothing
+ * there. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 
@@ -15,15 +16,18 @@ export interface FormerKeepersPort {
 }
 
 const KEY = 'keeper-former';
-/** The most former keepers: as many as a device uses of the announced ones. */
+/** The most keepers of departed members that are tracked. It equals the most announced keepers that a device uses. */
 const MAX_FORMER = 8;
-/** How long a former keeper is tried, in ms: as long as it retains an unused store. */
+/**
+ * How long this device tries to reach the keeper of a departed member, in ms: as long as a keeper retains an unused
+ * store.
+ */
 const LIFE_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 export class FormerKeepers {
   readonly #port: FormerKeepersPort;
   #all: readonly Former[];
-  /** The keepers that the map named at the last {@link beside}. */
+  /** The keepers that the group's shared map named at the last {@link beside}. */
   #named: ReadonlyMap<PeerId, Addresses> = new Map();
 
   constructor(port: FormerKeepersPort) {
@@ -36,9 +40,9 @@ export class FormerKeepers {
   }
 
   /**
-   * Notes the keepers that have left the map.
+   * Notes the keepers that the group's shared map no longer names.
    * @param named the keepers that the map names now
-   * @returns these, and then the former ones
+   * @returns the named keepers, and then the former ones
    */
   beside(named: ReadonlyMap<PeerId, Addresses>): readonly (readonly [PeerId, Addresses])[] {
     const nowMs = this.#port.now();

@@ -1,6 +1,7 @@
 /**
- * The part of a group's core that uses keepers (docs/protocol/keepers.md). It chooses the friends, and for shared data
- * the members, that store the group's replicas, and collects the requests to them. `keeper-sync.ts` has the algorithm.
+ * The part of a group's core that uses keepers (docs/protocol/keepers.md). It chooses the friends that store the
+ * group's replicas, and the members that store the app's replicas (shared data), and collects the requests to them.
+ * `keeper-sync.ts` has the algorithm.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { hashOfItem } from '../server/item-hash.ts';
@@ -63,10 +64,16 @@ export interface GroupKeepersPort {
   merged(): void;
 }
 
-/** Why keepers are chosen anew: `neighbours` have other shared data open, or the map has `told` of other keepers. */
+/**
+ * Why keepers are chosen anew. `neighbours`: the neighbours, or the replicas that they have open, have changed. `told`:
+ * the announced keepers have changed.
+ */
 type ReviewReason = 'neighbours' | 'told';
 
-/** The replicas of the membership log, for which all others wait. */
+/**
+ * The replicas of the membership log, which are read from a keeper before all others, since they decide whose data
+ * count.
+ */
 const FIRST = ['roll', 'more'];
 /** The key prefix of the saved cursor in each chain. A value of `null` means that the chain must be read again. */
 const CURSORS = 'keeper/';
@@ -76,7 +83,10 @@ const NOBODY = '0'.repeat(64) as PeerId;
 const MAX_ASKED = 16;
 /** The most announced keepers in use, which are friends of other members (our choice: twice a group's keepers). */
 const MAX_ANNOUNCED = 8;
-/** The most members that store shared data which they do not open themselves (our choice: a household). */
+/**
+ * The most members that are asked to store app replicas, such as documents, which they do not have open themselves (our
+ * choice: a household).
+ */
 const MAX_MEMBERS = 8;
 const REASONS = {
   lost: 'no longer has everything that this device put there. It gets it again',
@@ -88,9 +98,12 @@ const TOO_LARGE =
 export class GroupKeepers {
   readonly #port: GroupKeepersPort;
   #sync: KeeperSync | undefined;
-  /** Set by {@link attach}. */
+  /** Tracks the keepers that only departed members had announced. {@link attach} creates it. */
   #former: FormerKeepers | undefined;
-  /** Set by {@link attach}, if the group's protocol version erases messages. */
+  /**
+   * Schedules the redaction of this device's uploads. {@link attach} creates it, if the group's protocol version erases
+   * messages.
+   */
   #uploads: Uploads | undefined;
   readonly #replicas = new Map<string, Replica>();
   /** The saved cursors in the keepers' chains, as they were at the start. */
@@ -99,10 +112,16 @@ export class GroupKeepers {
   #friends: readonly PeerId[] = [];
   /** Whether any friend or announced keeper is asked to store the group's data. */
   isAsking = false;
-  /** Whether shared data are being read from the stores at members. */
+  /**
+   * Whether the app's replicas are being read from the encrypted stores that members host. Until that ends, this device
+   * is not caught up.
+   */
   isReading = false;
   readonly #mail: KeyDistribution;
-  /** The keepers and the secrets at the time when their stores were last noted for key distribution. */
+  /**
+   * The keepers' ids and the secrets' hashes as one string, from when key distribution was last told of the keepers'
+   * stores. It detects a change of either.
+   */
   #notedStores = '';
   /** The list of keepers that was last reported to the handle, as JSON. */
   #reported = '[]';
@@ -133,7 +152,10 @@ export class GroupKeepers {
     );
   }
 
-  /** Whether this group has a use for keepers now, and {@link attach} has not been called. */
+  /**
+   * Whether the keeper client's code has to be loaded: the group has a use for keepers, and {@link attach} has not been
+   * called.
+   */
   get needsCode(): boolean {
     return this.#sync === undefined && (this.isAsking || this.#port.shared.size > 0);
   }
@@ -240,9 +262,13 @@ export class GroupKeepers {
     outcome().keeperRequests.push({ type: 'drop', keeper: our, shelf: ring.storeAtMember(our).id });
   }
 
-  /** Runs an action on the keeper client, and then the mail, the redactions and the reports that follow from it. */
+  /**
+   * Runs an action on the keeper client, and then posts the mailbox items, starts the redactions and reports the
+   * changes of keepers that follow from it.
+   */
   run(act: (keeperSync: KeeperSync) => void): void {
-    // Members may store shared data for this device, so it is not caught up before it could ask them.
+    // Members may hold changes of the app's replicas for this device, so it does not count as caught up until the
+    // keeper client has loaded and asked them.
     if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
     act(this.#sync);
     this.isReading = this.#sync.isReading;
@@ -261,7 +287,7 @@ export class GroupKeepers {
 
   /**
    * The keepers as the app sees them. `hasAll` waits for this device's mailbox items, without which members cannot find
-   * the new store, and for a running redaction.
+   * the keeper's new store after a key rotation, and for a running redaction.
    */
   get #keepers(): readonly Keeper[] {
     return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
@@ -270,19 +296,22 @@ export class GroupKeepers {
     }));
   }
 
-  /** Mails a new secret after this device has rotated the key. Offline members need it to find the next store. */
+  /**
+   * Posts a new secret to the members' mailboxes, after this device has rotated the group key. Offline members need the
+   * secret to find the group's next store at a keeper.
+   */
   writeSecrets(): void {
     this.#mail.writeSecrets();
   }
 
-  /** Mails this device's goodbye. Call it after this device has left. */
+  /** Posts this device's goodbye to mailboxes at keepers. Call it after this device has left. */
   writeGoodbye(): void {
     this.#mail.writeGoodbye();
   }
 
   /**
-   * Asks members by mail for newer secrets. Call it after a restore from a backup: the key may have rotated since, and
-   * then members no longer use the store that this device knows.
+   * Asks members for newer secrets, through their mailboxes at keepers. Call it after a restore from a backup: the
+   * group key may have rotated since, and then members no longer use the keeper's store that this device knows.
    */
   askForSecrets(): void {
     this.#mail.askForSecrets();
@@ -297,7 +326,8 @@ export class GroupKeepers {
 
   /** Notes a friend's addresses, to publish them for the other members. */
   introduced(keeper: PeerId, addresses: unknown): void {
-    // After an upgrade, this device numbers its entries of the map in the topic of v3 alone.
+    // After an upgrade, only the core of v3 writes to the shared map. A write by this older core would reuse a sequence
+    // number of the map.
     if (this.#port.members.isUpgraded !== true) this.#port.announced.introduced(keeper, addresses);
   }
 
@@ -316,7 +346,10 @@ export class GroupKeepers {
     this.#due.add(reason);
   }
 
-  /** Call it after each event. A change at the neighbours matters only once the app shares data. */
+  /**
+   * Call it after each event. It chooses the keepers anew if `reviewSoon` has asked for that. A change at the
+   * neighbours matters only while the app shares a replica.
+   */
   reviewIfDue(): void {
     if (!this.#due.has('told') && !(this.#due.has('neighbours') && this.#port.shared.size > 0)) return;
     this.#due.clear();
@@ -334,7 +367,7 @@ export class GroupKeepers {
     const isOurs = members.members.has(our) && !members.isRemoved(our);
     const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
-    // Friends are ranked by a cheap mix, since a store id costs several hashes, and a user may have thousands.
+    // Friends are ranked by a cheap integer hash, since a store id costs several hashes, and a user may have thousands.
     const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
     const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
     ranked.sort((a, b) => a.rank - b.rank);

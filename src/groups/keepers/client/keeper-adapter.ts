@@ -26,11 +26,11 @@ export class KeeperAdapter {
   readonly #port: KeeperAdapterPort;
   /** The function that ends each subscription, by store id. */
   readonly #followed = new Map<string, () => void>();
-  /** The ids of the stores at members, as opposed to those at friends. */
+  /** The ids of the encrypted stores that members host, as opposed to those at keepers outside the group. */
   readonly #inside = new Set<string>();
   /** The store and chain of each open request, by the function that cancels it. */
   readonly #asked = new Map<() => void, { readonly shelf: string; readonly chain: string }>();
-  /** The id of the store that this device hosts for members. */
+  /** The id of the encrypted store that this device hosts for members. */
   #lent: string | undefined;
 
   constructor(port: KeeperAdapterPort) {
@@ -83,7 +83,7 @@ export class KeeperAdapter {
     }
   }
 
-  /** Checks anew who may use the store that this device hosts. Call it when the members have changed. */
+  /** Checks anew who may use the encrypted store that this device hosts. Call it when the members have changed. */
   membersChanged(): void {
     if (this.#lent !== undefined) this.#port.members.lend(this.#lent, (peer) => this.#port.isMember(peer));
   }

@@ -22,7 +22,10 @@ export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 /** The most undecrypted items that are retained from each keeper: as many as one mailbox holds. */
 const MAX_UNOPENED = 64;
 
-/** The state of one keeper that groups follow. Only one group subscribes until the keeper has accepted it. */
+/**
+ * The subscriptions of this node's groups at one keeper. One group subscribes first, as a probe, and the others wait
+ * until the keeper has accepted it.
+ */
 interface Gate {
   readonly followers: Set<() => void>;
   isOpen: boolean;
@@ -92,7 +95,11 @@ export class KeeperLinks extends KeeperStoreLinks {
     for (const changed of [...this.#listeners]) changed();
   }
 
-  /** Subscribes to a store, and with the first one to the mailbox. @returns a function that unsubscribes */
+  /**
+   * Subscribes to a group's store at a keeper. The first accepted subscription also subscribes to this device's mailbox
+   * there.
+   * @returns a function that unsubscribes
+   */
   override follow(keeper: PeerId, shelf: string, events: KeeperStoreEvents): () => void {
     const gate = this.#gates.get(keeper) ?? {
       followers: new Set(),
@@ -152,7 +159,10 @@ export class KeeperLinks extends KeeperStoreLinks {
     this.poke(keeper, POST, post, done);
   }
 
-  /** Deletes the store of a file. Keepers of release 9ff840f refuse that as `forbidden`. */
+  /**
+   * Asks a keeper to delete the encrypted store that holds one file. Keepers of release 9ff840f refuse that as
+   * `forbidden`.
+   */
   release(keeper: PeerId, shelf: string, done: (refused: string | undefined) => void): void {
     this.poke(keeper, RELEASE, shelf, done);
   }

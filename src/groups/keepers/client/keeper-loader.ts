@@ -6,7 +6,10 @@ import { BehaviorSubject } from 'rxjs';
 import { lazily } from '../../../base/util/lazy-import.ts';
 import type * as code from './keeper-chunk.ts';
 
-/** `undefined` until the code has loaded, for whichever group or by the prefetch. */
+/**
+ * The module `keeper-chunk.ts`, which all groups share. It is `undefined` until a group or the page's prefetch has
+ * loaded it.
+ */
 export const keeperCode$: BehaviorSubject<typeof code | undefined> = /* @__PURE__ */ new BehaviorSubject<
   typeof code | undefined
 >(undefined);

@@ -1,4 +1,4 @@
-/** The interface through which `keeper-sync.ts` reaches keepers, keys and the disk. Sans-I/O. */
+/** The interface through which `keeper-sync.ts` reaches keepers, encryption keys and the disk. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Put } from '../server/wire.ts';
 import type { ChainCursor, KeeperStoreKeys, Upload } from './store-state.ts';
@@ -15,7 +15,9 @@ export interface KeeperSyncPort {
   exhausted?(keeper: PeerId): void;
   /** Whether this replica is synchronised through this keeper. */
   wants(keeper: PeerId, name: string): boolean;
-  /** The keys of the group's current store at a keeper. `undefined` while this device lacks a secret. */
+  /**
+   * The id and encryption keys of the group's current store at a keeper. `undefined` while this device lacks a secret.
+   */
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
   /** Hashes an item in the same way as the keeper. */
   hashOf(item: Uint8Array): string;
@@ -24,21 +26,24 @@ export interface KeeperSyncPort {
   encode(value: unknown): Uint8Array;
   /** @returns `undefined` for malformed bytes */
   decode(bytes: Uint8Array): unknown;
-  /** Subscribes to a store. Call `KeeperSync.linked` at each new link, and then `receivedState` and `lost`. */
+  /**
+   * Subscribes to the state of the group's store at a keeper. Call `KeeperSync.linked` at each new link, and then
+   * `receivedState` and `lost`.
+   */
   follow(keeper: PeerId, shelf: string): void;
-  /** Unsubscribes from a store, and cancels all open requests for it. */
+  /** Unsubscribes from a store at a keeper, and cancels all open requests for it. */
   unfollow(keeper: PeerId, shelf: string): void;
-  /** Makes a store read-only for good. */
+  /** Asks the keeper to make a store read-only for good, as after a key rotation. */
   close(keeper: PeerId, shelf: string): void;
   /** Requests a chain's encrypted summary. Call `KeeperSync.summarized` with it. */
   ask(keeper: PeerId, shelf: string, chain: string): void;
-  /** Requests the items after a number. Call `KeeperSync.item` for each, and then `ended`. */
+  /** Requests a chain's items with a number above `after`. Call `KeeperSync.item` for each, and then `ended`. */
   read(keeper: PeerId, shelf: string, chain: string, after: number): void;
   /** Uploads an item or a summary. Call `KeeperSync.answered` with the result. */
   put(keeper: PeerId, put: Put): void;
-  /** Saves the cursor of a chain. `undefined` means that the whole chain must be read again. */
+  /** Saves this device's read position in a chain. `undefined` means that the whole chain must be read again. */
   remember(key: string, place: ChainCursor | undefined): void;
-  /** Deletes a saved cursor. */
+  /** Deletes the saved read position in a chain. */
   forget(key: string): void;
   /** Called when a delta from a chain has changed its replica. */
   merged(): void;

@@ -53,7 +53,7 @@ import type { Replica } from '../../sync/anti-entropy.ts';
 const MAX_KEEPERS = 4;
 /** The most stores from before key rotations that are still read, for each keeper (our choice: one is usual). */
 const MAX_OLD = 4;
-/** The most bytes accepted for one read: twice as many as an honest keeper sends. */
+/** The most bytes accepted for one read: twice the 1 MiB after which a correct keeper ends its answer. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 /**
  * Compaction: at every 64th item of a chain of at least 64 KiB, a snapshot of the replica replaces the items, if it has
@@ -66,10 +66,14 @@ const MUCH_SMALLER = 4;
 const TIMEOUT_MS = 10_000;
 /** The timeout for a `put`, in ms. A put is answered after 30 s at the latest. */
 const PUT_TIMEOUT_MS = 60_000;
-/** The ticks that the app waits for a silent member, and that a new store waits for the old one (our choice). */
+/**
+ * The most ticks to wait (our choice). `MAX_IDLE`: for a member that hosts a store and does not answer, before this
+ * device counts as caught up. `MAX_OLD_IDLE`: for a store from before a key rotation to be read, before its successor
+ * is used anyway.
+ */
 const MAX_IDLE = 2;
 const MAX_OLD_IDLE = 24;
-/** The most chain states retained for one store: twice as many as an honest keeper has. */
+/** The most chain states retained for one store: twice the 512 chains that a correct keeper allows. */
 const MAX_STATES = 1_024;
 
 const NOTHING = new Uint8Array(0);
@@ -79,7 +83,7 @@ export class KeeperSync {
   readonly #first: readonly string[];
   readonly #replicas = new Map<string, Replica>();
   #keepers: readonly PeerId[] = [];
-  /** The stores that this device follows, by id. */
+  /** The group's stores at keepers and members to which this device subscribes, by id. */
   readonly #stores = new Map<string, RemoteStore>();
   /** The chain that was read last for each replica, so that only one keeper is read at a time. */
   readonly #reading = new Map<string, RemoteChain>();
@@ -109,7 +113,7 @@ export class KeeperSync {
     );
   }
 
-  /** The reachable keepers outside the group, whether they have data of it or not. */
+  /** The reachable keepers outside the group, whether they have data of the group or not. */
   get answering(): readonly PeerId[] {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
@@ -136,7 +140,7 @@ export class KeeperSync {
     });
   }
 
-  /** Whether a put of this replica is on its way to that keeper. */
+  /** Whether an upload of the named replica to the keeper is in progress. */
   isPutting(keeper: PeerId, name: string): boolean {
     return [...this.#stores.values()].some((one) => one.keeper === keeper && one.chains.get(name)?.job?.type === 'put');
   }
@@ -150,7 +154,10 @@ export class KeeperSync {
     }
   }
 
-  /** Closes a replica. The store on this device gets its last changes, so that members can still fetch them. */
+  /**
+   * Stops synchronising a replica. The store that this device hosts for members gets the replica's last changes, so
+   * that members can still fetch them.
+   */
   remove(name: string, nowMs: number): void {
     for (const store of this.#stores.values()) {
       const chain = store.chains.get(name);
@@ -182,12 +189,17 @@ export class KeeperSync {
     }
   }
 
-  /** Notes a change of shared data. It is uploaded at the next tick, since more changes may follow. */
+  /**
+   * Notes a local change of an app's replica. The change is uploaded at the next tick, since more changes may follow.
+   */
   changed(name: string): void {
     for (const [store, chain] of this.#all()) if (chain.name === name && !store.isOld) chain.isDone = false;
   }
 
-  /** Times out requests, and uploads the data of others, unless their author was faster. Call it every few seconds. */
+  /**
+   * Times out requests, and uploads what keepers still lack, including the data of other members who have not uploaded
+   * it themselves. Call it every few seconds.
+   */
   tick(nowMs: number): void {
     for (const [store, chain] of this.#all()) {
       const { job } = chain;
@@ -249,7 +261,8 @@ export class KeeperSync {
       const chain = chainOf(store, name);
       if (chain === undefined) continue;
       if (tip !== state[1]) chain.changedMs = isFresh ? -Infinity : nowMs;
-      // A removed member can still write to an old store, so a new summary there is not trusted.
+      // A removed member still has the keys of a store from before the key rotation, so a new summary there is not
+      // trusted.
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
     for (const chain of [...store.chains.values()]) {
@@ -296,7 +309,10 @@ export class KeeperSync {
     if (chain.parts.length === of) this.#merge(chain, concat(chain.parts.splice(0)));
   }
 
-  /** Ends one read, after which more items may have to be requested. @param number of the last item received */
+  /**
+   * Notes the end of a keeper's answer to `read`, after which more items may have to be requested.
+   * @param number of the last item received
+   */
   ended(on: string, id: string, number: number, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -328,14 +344,16 @@ export class KeeperSync {
       chain.job = undefined;
       markIncomplete(chain);
       if (refused === 'closed') store.isClosed = true;
-      // If another member was faster, the tip has changed by now. Any other refusal is a fault.
+      // `behind` with a changed tip means that another member won the compare-and-swap. Any other refusal is a fault of
+      // the keeper, and causes a backoff.
       else if (refused !== 'behind' || tip === job.after) backOff(chain, nowMs);
       this.#advance(store, chain, nowMs);
       return this.#finish(store, nowMs);
     }
     const isLast = job.sent === partsIn(job.bytes);
     chain.read = job.place;
-    // The keeper may have reported a later item already.
+    // The keeper may already have reported a later item by another member, and that newer chain state must not be
+    // overwritten.
     const isNewest = last <= job.place[0];
     const mark = isLast && job.isSure ? this.#markOf(chain, job.summary) : '';
     if (isNewest) store.states.set(id, [...job.place, mark, bytes, isCut]);
@@ -343,7 +361,7 @@ export class KeeperSync {
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
     this.#cursors.remember(store, chain);
-    // The replica may have changed during the upload.
+    // The replica may have changed during the upload, so the chain may need another.
     this.#advanceDependents(store, chain, nowMs);
     this.#finish(store, nowMs);
   }
@@ -380,7 +398,10 @@ export class KeeperSync {
     if (old.length > MAX_OLD) this.#leave(old[0]!);
   }
 
-  /** Once an old store is read to its end, or does not answer, hands over to its successor. */
+  /**
+   * Unsubscribes from a store from before a key rotation once it is read to its end, or does not answer. Its
+   * successor's chains then start from its final summaries.
+   */
   #finish(store: RemoteStore, nowMs: number): void {
     if (!store.isOld) return;
     const chains = [...store.chains.values()];
@@ -393,7 +414,7 @@ export class KeeperSync {
     for (const chain of [...next.chains.values()]) this.#advance(next, chain, nowMs);
   }
 
-  /** The store that replaces an old one at the same keeper. */
+  /** The store that has replaced this one at the same keeper, after a key rotation. */
   #successorOf({ keeper, isOld }: RemoteStore): RemoteStore | undefined {
     return isOld ? [...this.#stores.values()].find((other) => other.keeper === keeper && !other.isOld) : undefined;
   }
@@ -401,7 +422,8 @@ export class KeeperSync {
   #leave({ keeper, sealed, chains, isInside }: RemoteStore): void {
     this.#stores.delete(sealed.id);
     this.#port.unfollow(keeper, sealed.id);
-    // The cursors at a member stay, since it comes and goes, and always has the same store.
+    // The read cursors for a store at a member are retained: the member may return, and its store survives key
+    // rotations.
     if (!isInside) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
   }
 
@@ -433,7 +455,8 @@ export class KeeperSync {
 
   /**
    * Starts the next job of an idle chain: fetching its summary, reading items, or uploading.
-   * @param isDue whether to do so now, as at a tick. An urgent chain and an old store are always due
+   * @param isDue whether to do so now, as at a tick. An urgent chain, and a store from before a key rotation, are
+   *   always due
    */
   #advance(
     store: RemoteStore,
@@ -463,14 +486,18 @@ export class KeeperSync {
   }
 
   /**
-   * Starts an empty chain at the summary where its predecessor ends. Only once, since the keeper may lose everything.
+   * Gives an empty chain the final summary of its predecessor from before the key rotation, so that only newer data are
+   * uploaded. That summary is forgotten once the chain has begun: if it is empty again, the keeper has lost its data.
    */
   #begin(store: RemoteStore, chain: RemoteChain): void {
     if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
     else chain.summary = store.before.get(chain.name) ?? null;
   }
 
-  /** Requests a chain's summary or next items, unless members have delivered all of it. @returns whether they have */
+  /**
+   * Requests a chain's summary or next items, unless this device already has all that the chain's summary names.
+   * @returns `true` in that case, in which reading is skipped
+   */
   #maySkipReading(store: RemoteStore, chain: RemoteChain, replica: Replica, nowMs: number): boolean {
     const isNew = chain.read === START && chain.againMs !== 0 && stateOf(store, chain)[0] > 0;
     if (isNew && chain.summary === undefined) this.#ask(store, chain, nowMs);
@@ -481,10 +508,11 @@ export class KeeperSync {
 
   #isBusy(store: RemoteStore, chain: RemoteChain, nowMs: number): boolean {
     if (store.states === undefined || chain.job !== undefined || nowMs < chain.restUntilMs) return true;
-    // The new chain begins where the old one ends.
+    // After a key rotation, the new store waits until the old one is read, since its chains begin where the old ones
+    // end.
     if (!store.isOld && [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper)) return true;
     const [, tip, mark] = stateOf(store, chain);
-    // Another member is uploading a delta in parts, so this one waits for the next part, up to the timeout.
+    // Another member is uploading a delta in parts, so this device waits for the next part, up to the timeout.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
     // The same replica is being read from another keeper, which may bring the same data.
     if (this.#reading.get(chain.name)?.job?.type === 'read') return true;
@@ -518,18 +546,20 @@ export class KeeperSync {
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
     // After a fault this device may lack items that the chain has, so its summary must not be published.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
-    // A chain that continues an old one needs a first summary, even without a delta.
+    // A chain that continues one from before a key rotation needs a first summary, even without a delta.
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
     if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
-    // Usually the chain still has this device's last upload, and one delta serves.
+    // `unclaimed` is the data that this device has not uploaded before. Usually the chain's summary is that of this
+    // device's last upload, so `bytes` serves, and no second delta is computed.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;
     if (unclaimed.length < bytes.length) {
-      // An earlier upload is missing: the keeper has lost it or says so, or another member lacks it.
+      // The chain's summary lacks data that this device has uploaded before: the keeper has lost them or pretends to,
+      // or a member without them wrote the summary. The upload is repeated after a backoff.
       chain.claimed = undefined;
       markIncomplete(chain);
       return backOff(chain, nowMs);
@@ -551,7 +581,10 @@ export class KeeperSync {
     this.#putNext(store, chain, job, nowMs);
   }
 
-  /** Whether to upload to a store. Old stores and former keepers get nothing, and this device's own only on closing. */
+  /**
+   * Whether to upload to a store. Stores from before a key rotation, and keepers that only a departed member had
+   * announced, get nothing. The store that this device hosts gets a replica only when that is being closed.
+   */
   #isForOthers({ isOld, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
@@ -613,7 +646,10 @@ export class KeeperSync {
     );
   }
 
-  /** Reports a faulty keeper, at most once an hour. An honest keeper also evicts items, but then sets `isCut`. */
+  /**
+   * Reports a faulty keeper, at most once an hour. Missing items are no fault if the keeper has declared their eviction
+   * with `isCut`.
+   */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);
     if (store.isInside || isCut || nowMs < store.accusedMs + WELL_MS) return;
@@ -622,7 +658,7 @@ export class KeeperSync {
   }
 
   #markOf(chain: RemoteChain, summary: unknown): string {
-    // A replica may return a cached summary, whose mark need not be computed again.
+    // A replica may return a cached summary, whose keyed hash, the mark, need not be computed again.
     if (chain.marked?.summary !== summary)
       chain.marked = { summary, mark: chain.sealed.mark(this.#port.encode(summary)) };
     return chain.marked!.mark;

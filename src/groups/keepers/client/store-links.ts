@@ -16,7 +16,7 @@ export interface KeeperStoreEvents {
   refused(): void;
 }
 
-/** The most bytes buffered for one read: twice as many as an honest keeper sends. */
+/** The most bytes buffered for one read: twice the 1 MiB after which a correct keeper ends its answer. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 const NOTHING = new Uint8Array(0);
 
@@ -30,7 +30,10 @@ export class KeeperStoreLinks {
     this.topic = topic;
   }
 
-  /** Subscribes to a store's state. @returns a function that unsubscribes */
+  /**
+   * Subscribes to the state of an encrypted store at a keeper: its chains' tips, and whether it is closed.
+   * @returns a function that unsubscribes
+   */
   follow(keeper: PeerId, shelf: string, events: KeeperStoreEvents): () => void {
     const watch = this.peers.watch(keeper, this.topic, `/shelf/${shelf}`, {
       acked: (refused) => (refused === undefined ? events.linked() : events.refused()),
@@ -54,7 +57,7 @@ export class KeeperStoreLinks {
   }
 
   /**
-   * Requests a chain's items after a number.
+   * Requests a chain's items with a number above `after`.
    * @param done gets the items, and the number of the last one
    * @returns a function that cancels the request
    */

@@ -25,7 +25,10 @@ export interface ChainKeys {
   /** The chain's id, in 16 hex digits. It does not reveal the name of the replica. */
   readonly id: string;
   readonly key: Uint8Array;
-  /** A keyed hash that only members can compute, in 16 hex digits. */
+  /**
+   * A keyed hash of an encoded summary, in 16 hex digits. Only members can compute it, and they compare it to skip
+   * reading a chain.
+   */
   mark(content: Uint8Array): string;
   /** Encrypts an item or a summary. @param nonce random by default */
   seal(content: Uint8Array, nonce?: Uint8Array): Uint8Array;
@@ -36,7 +39,7 @@ export interface ChainKeys {
 /** A read position in a chain: the last item that this device has read, or need not read. */
 export type ChainCursor = readonly [number: number, tip: string];
 
-/** The destination of one part of a delta. */
+/** One part of a delta that is being uploaded, with its keeper, its store, and its position in the chain. */
 export interface Upload {
   readonly keeper: PeerId;
   readonly shelf: string;
@@ -65,14 +68,17 @@ export type ChainJob =
       readonly bytes: Uint8Array;
       /** The summary of the chain after this upload. */
       readonly summary: unknown;
-      /** True if `summary` may be published. Otherwise this device may lack items that the chain has. */
+      /**
+       * True if `summary` may be uploaded as the chain's summary. False after a faulty read, when this device may lack
+       * items that the chain has.
+       */
       readonly isSure: boolean;
       /** True if the delta is a snapshot of the replica, which supersedes all earlier items. */
       readonly isWhole: boolean;
-      /** How many parts were sent. */
+      /** How many parts of the delta were sent, each as one item. */
       sent: number;
       after: string;
-      /** The position of the item that was sent last. */
+      /** The number and hash of the item that was sent last. */
       place: ChainCursor;
     };
 
@@ -83,7 +89,7 @@ export interface RemoteStore {
   readonly isInside: boolean;
   /** True if the store is from before a key rotation. It is only read to its end. */
   isOld: boolean;
-  /** True if the store is read-only. */
+  /** True if a member has made the store at the keeper read-only, as after a key rotation. */
   isClosed: boolean;
   /** True after a new link, until the keeper has sent the store's full state. */
   isFresh: boolean;
@@ -91,7 +97,10 @@ export interface RemoteStore {
   states: Map<string, ChainState> | undefined;
   /** The chains, by replica name. */
   readonly chains: Map<string, RemoteChain>;
-  /** The final summaries of the previous store's chains, by replica name. This store's chains begin there. */
+  /**
+   * The final summaries of the chains in the store from before the last key rotation, by replica name. This store's
+   * chains begin there.
+   */
   readonly before: Map<string, unknown>;
   /** The ticks for which this device has waited in vain for the keeper. `Infinity` after a refusal. */
   idle: number;
@@ -106,7 +115,10 @@ export interface RemoteChain {
   changedMs: number;
   /** The summary of the chain's content. `null` means empty, and `undefined` that it has to be fetched. */
   summary: unknown;
-  /** True if items follow the summary, because a member is uploading a delta in parts, or broke off. */
+  /**
+   * True if the chain has items that its summary does not cover, because a member is uploading a delta in parts, or
+   * broke off.
+   */
   isOpen: boolean;
   read: ChainCursor;
   /** The parts received so far of an incomplete delta. */
@@ -116,17 +128,23 @@ export interface RemoteChain {
   /** When to read the whole chain again after a fault, in ms. 0 during that read, and `Infinity` without a fault. */
   againMs: number;
   job: ChainJob | undefined;
-  /** A cache of the last summary whose mark was computed. */
+  /** A cache of the last summary whose keyed hash, the mark, was computed. */
   marked: { readonly summary: unknown; readonly mark: string } | undefined;
-  /** The summary that this device's last upload resulted in. */
+  /** The chain's summary after this device's last upload, to detect that the keeper has lost that upload. */
   claimed: unknown;
-  /** True if the next job must not wait for a tick. */
+  /** True if the chain's next read or upload must not wait for a tick. */
   isUrgent: boolean;
-  /** True if the keeper has everything that this device has. */
+  /** True if the chain at the keeper has everything that this device has of the replica. */
   isDone: boolean;
-  /** True if this device is about to close the replica, so that its own store needs the last changes. */
+  /**
+   * True if this device is about to close the replica, so that the store that it hosts for members needs the last
+   * changes.
+   */
   isLeaving: boolean;
-  /** The number of recent faults, and the time of the last one. */
+  /**
+   * The number of recent timeouts, refusals and corrupt reads on this chain, which sets its backoff. `faultMs` is the
+   * time of the last one.
+   */
   faults: number;
   faultMs: number;
   restUntilMs: number;
@@ -198,7 +216,7 @@ export function isFinished(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(store, chain);
 }
 
-/** Whether this device has read a whole store, or its keeper has refused it. */
+/** Whether this device has read all chains of a store, or the keeper has refused the subscription. */
 export function isExhausted(store: RemoteStore): boolean {
   const { states, chains, idle } = store;
   return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(store, chain));
@@ -233,7 +251,10 @@ export function summaryAfter(
   return replica.missing(before, 2 * MAX_DELTA_BYTES)?.length === delta.length ? ours : undefined;
 }
 
-/** Whether an item continues the hash chain. The first items may have been evicted, and a snapshot needs none. */
+/**
+ * Whether an item continues the hash chain. The first item read needs no predecessor, since earlier ones may have been
+ * evicted, and neither does a snapshot.
+ */
 export function comesNext(
   { before = '', isWhole, content }: ChainItem,
   { after, tip }: Extract<ChainJob, { type: 'read' }>,
@@ -241,12 +262,15 @@ export function comesNext(
   return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
 }
 
-/** Whether a delta fits a chain, and the resulting summary is known. */
+/** Whether a delta is within the size limit for one upload, and the resulting summary is known. */
 export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }>): boolean {
   return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
 }
 
-/** Whether a chain may hold data that this device lacks. It also holds those that its summary's author has pruned. */
+/**
+ * Whether a chain may hold data that this device lacks. Data that the summary lists as pruned count, too, since the
+ * chain may still have their items.
+ */
 export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
 }

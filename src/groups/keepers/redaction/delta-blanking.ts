@@ -1,4 +1,7 @@
-/** Finds the messages in a delta of the log (`replicas.ts` has its format), and overwrites their content with zeros. */
+/**
+ * Finds the messages in a delta of the message log (`replicas.ts` has its format), and overwrites their content with
+ * zeros.
+ */
 import { concat } from '../../../base/util/concat.ts';
 import { encodePayload } from '../../../marks/payload.ts';
 import { DETACHED_MESSAGES } from '../../messages/erasure/detached-messages.ts';

@@ -13,7 +13,9 @@ import type { Unwrapped } from './replaceable-item.ts';
 
 export interface OwnItem {
   readonly item: Uint8Array;
-  /** The hash of the item's first version, which the next item names. */
+  /**
+   * The hash of the item as it was first uploaded, before any replacement. The chain's next item links to this hash.
+   */
   readonly tip: string;
   /** Proves to the keeper that this device uploaded the item. */
   readonly salt: string;
@@ -33,7 +35,10 @@ export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnI
   return isUploadedBy(sealed, our, salt) ? { item, tip, salt } : undefined;
 }
 
-/** A keyed hash of the plaintext, as in SIV: no two plaintexts share a nonce, and the uploader stores nothing. */
+/**
+ * A keyed hash of the plaintext, as in SIV: no two plaintexts share a nonce, and the uploader can recompute the salt
+ * instead of storing it.
+ */
 function saltOf({ key }: ChainKeys, content: Uint8Array): string {
   const tag = new TextEncoder().encode('hearsay/1 keeper salt\0');
   return primitives()

@@ -73,7 +73,8 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
       if (own === undefined || content === undefined) continue;
       const [index = 0, of = 0] = content;
       const first = number - index;
-      // A delta that begins outside this range belongs to another span, which has all of its parts.
+      // A delta that begins outside this range belongs to another span of the upload index (`uploads.ts`), whose
+      // redaction reads all of its parts.
       if (first < from || first > job.lastFirst) continue;
       deltas.set(first, [...(deltas.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
     }

@@ -3,7 +3,8 @@
  *
  *     form 2 · tip 16 · an item as in chain.ts
  *
- * The tip is zeros in an upload. A replacement has the hash of the first version there, which the next item names.
+ * `tip` is zeros in the first upload. In a replacement it is the hash of that first upload, to which the chain's next
+ * item links.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';

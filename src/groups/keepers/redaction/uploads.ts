@@ -1,7 +1,7 @@
 /**
- * Erasure at keepers (docs/protocol/keepers.md). Each device redacts the items of the log that it uploaded itself, and
- * a keeper lets no other device replace them. So one member does the work, and a removed member cannot touch the
- * uploads of others.
+ * Erasure at keepers (docs/protocol/keepers.md). Each device redacts the items of the message log that it uploaded
+ * itself, and a keeper lets no other device replace them. So one member does the work, and a removed member cannot
+ * touch the uploads of others.
  *
  * This file indexes those uploads, to find the items that may hold a message. The index outlives restarts and key
  * rotations. It also schedules the redactions (`redact.ts`), one at a time for each keeper. It is synchronous.
@@ -14,12 +14,19 @@ import type { Upload } from '../client/store-state.ts';
 import { erasableIn } from './delta-blanking.ts';
 import { sealOwn } from './own-items.ts';
 
-/** The key prefix of each saved {@link Span}. A store id and the span's number follow it. */
+/**
+ * The key prefix of each saved {@link Span}, an entry of the index of this device's uploads. A store id and the span's
+ * number follow it.
+ */
 const SPANS = 'keeper-uploads/';
-/** Items of a chain that share one entry of the index (our choice: 100 KiB of short messages to read back). */
+/**
+ * How many consecutive items of a chain share one entry of the upload index (our choice: 100 KiB of short messages to
+ * read back).
+ */
 const SPAN_ITEMS = 256;
 /**
- * The most spans, past which the oldest is dropped (our choice: as many as four keepers full of short messages hold).
+ * The most entries of the upload index, past which the oldest is dropped (our choice: as many as four keepers full of
+ * short messages hold).
  */
 const MAX_SPANS = 1_024;
 /**
@@ -27,17 +34,20 @@ const MAX_SPANS = 1_024;
  */
 const BURST_BYTES: number = 16 * 2 ** 20;
 const HOURLY_BYTES: number = 4 * 2 ** 20;
-/** The bytes that each redaction costs beyond its traffic, so that small ones are bounded, too (our choice). */
+/**
+ * The bytes that each redaction takes from the budget beyond its traffic, so that the rate of small ones is bounded,
+ * too (our choice).
+ */
 const BASE_BYTES: number = 32 * 1024;
 /** How long a redaction may take, and the pause after one that failed, in ms (both our choice). */
 const TIMEOUT_MS = 120_000;
 const RETRY_MS = 30_000;
 
-/** This device's uploads that began within {@link SPAN_ITEMS} items of one chain. */
+/** One entry of the upload index: the deltas of this device that begin within {@link SPAN_ITEMS} items of one chain. */
 interface Span {
   readonly keeper: PeerId;
   readonly shelf: string;
-  /** The chain's key, which is saved because the group's key may have rotated since. */
+  /** The chain's encryption key, which is saved because the group key may have rotated since. */
   readonly key: Uint8Array;
   /** The numbers of the first item, of the last one that begins a delta, and of the last item. */
   readonly from: number;
@@ -82,11 +92,14 @@ interface Schedule {
 
 export class Uploads {
   readonly #port: UploadsPort;
-  /** The spans by their saved keys, oldest first. */
+  /** The upload index: its spans by their database keys, oldest first. */
   readonly #spans: Map<string, Span>;
-  /** The keys of the spans that have `ids`. */
+  /** The database keys of the spans that hold taken-back messages, and so wait for a redaction. */
   readonly #due: Set<string>;
-  /** The saved keys of erasures from before this code had loaded. */
+  /**
+   * The database keys that mark messages which were erased before the keeper client had loaded. `startDue` schedules
+   * their redactions.
+   */
   readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();
 
@@ -99,7 +112,10 @@ export class Uploads {
     this.#unindexed = keys.filter((key) => key.startsWith(UNREDACTED));
   }
 
-  /** Encrypts an item of the log. With the first part of a delta, it indexes the delta's messages. */
+  /**
+   * Encrypts an item of the message log's chain so that this device can replace it later. With the first part of a
+   * delta, it indexes the delta's messages.
+   */
   seal(item: Uint8Array, upload: Upload): Uint8Array {
     if (upload.part === 0) this.#note(upload);
     return sealOwn(upload.chain, this.#port.our, { item });
@@ -134,7 +150,8 @@ export class Uploads {
       this.erased(author, Number(number));
       this.#port.save(key, undefined);
     }
-    // A keeper that reconnects may have been updated, so losing its link ends an unlimited pause.
+    // A keeper that reconnects may run a newer release, so losing its link ends the unlimited pause after
+    // `unsupported`. It also ends a running redaction.
     for (const [keeper, schedule] of this.#schedules)
       if (!answering.includes(keeper) && (schedule.running !== undefined || schedule.waitMs === Infinity))
         Object.assign(schedule, { running: undefined, waitMs: schedule.budget.take(0, this.#port.now()) });
@@ -153,7 +170,7 @@ export class Uploads {
     const key = keyOf(job.shelf, job.from);
     const span = this.#spans.get(key);
     if (span === undefined) return;
-    // A span that keeps failing must not hold up the others.
+    // The span moves to the end of the queue, so that one whose redaction keeps failing does not hold up the others.
     if (this.#due.delete(key)) this.#due.add(key);
     if (pauseMs > 0) return;
     const isGone = result === 'gone' && !job.isCurrent;
@@ -215,7 +232,7 @@ export class Uploads {
   }
 }
 
-/** The saved key of a span. @param number of the item with which a delta begins */
+/** The database key of a span of the upload index. @param number of the item with which a delta begins */
 function keyOf(shelf: string, number: number): string {
   return `${SPANS}${shelf}/${Math.floor(number / SPAN_ITEMS)}`;
 }

@@ -42,7 +42,7 @@ export interface KeeperPort {
   readonly disk: KeeperDisk;
   /** Whether this peer may create stores, and post to mailboxes. */
   isFriend(peer: PeerId): boolean;
-  /** All devices of the person who has this one. They share one quota. */
+  /** All devices of the person who owns the device `friend`. They share one quota. */
   devicesOf?(friend: PeerId): readonly PeerId[];
   /** Whether this peer may use the store. By default, any peer that knows its id may. */
   mayUse?(peer: PeerId, shelf: string): boolean;
@@ -57,7 +57,7 @@ const MONTH_MS: number = 30 * DAY_MS;
 export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   maxBytes: 32 * 2 ** 20,
   maxShelves: 1_000,
-  // The states of that many chains fit one payload.
+  // A store's state, which lists all its chains, must fit one payload.
   maxChains: 512,
   unusedMs: MONTH_MS,
   replacedMs: DAY_MS,
@@ -104,7 +104,7 @@ export function keeperAgent(port: KeeperPort): Agent {
         : { pokes: [PUT], paths: ['/shelf'] },
     onInit: start,
     onLoad: start,
-    // After a failed write the index may be ahead of the disk, so it is rebuilt.
+    // After a failed write the index in RAM may be ahead of the disk, so it is rebuilt.
     onFail: (_error, bowl) => keeper.begin(bowl),
     onWake: (_wire, bowl) => keeper.tidy(bowl),
     onPeek: () => keeper.kept,
@@ -146,14 +146,15 @@ class Keeper {
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
     this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
-    // This is set after `tidy`, or every start would purge, which rewrites all stores.
+    // An earlier run may have left deleted items in the database's files. The flag is set after `tidy`, or every start
+    // would purge, which rewrites all stores.
     this.#hasRemains = saved.length > 0;
     return effects;
   }
 
   /** Deletes expired data once a day, and purges it, since no member can redact an item that the keeper has dropped. */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
-    // A subscription may last longer than the expiry time, so it counts as a use.
+    // A subscription may last longer than the expiry time, so an open subscription postpones its store's expiry.
     const used = this.#followed.flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));
     await this.#write([...used, ...this.#stores.tidy(now)], true);
     return [wait('/tidy', DAY_MS)];

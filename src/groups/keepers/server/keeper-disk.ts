@@ -6,7 +6,10 @@ import { keeperAgent } from './keeper-agent.ts';
 import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
 import type { MemberStores } from './member-stores.ts';
 
-/** The database names of the data for friends and for members. No agent has them, so the values do not stay in RAM. */
+/**
+ * The agent names under which the database holds the data for friends and for members. No running agent has these
+ * names, so the values do not stay in RAM.
+ */
 const KEPT = 'hearsay/kept';
 const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
 

@@ -13,7 +13,10 @@ import type { ChainState, Put, KeeperStoreState } from './wire.ts';
 export interface KeeperStoreLimits {
   /** The quota for all stores. Past it, the person with the most bytes loses the oldest files, and then messages. */
   readonly maxBytes: number;
-  /** The most stores. Past it, the friend with the most loses the oldest file. Without one, a new store is refused. */
+  /**
+   * The most stores. Past it, the friend with the most loses the oldest file. If no file or empty store can be evicted,
+   * a new store is refused.
+   */
   readonly maxShelves: number;
   /** The most chains in one store. */
   readonly maxChains: number;
@@ -77,9 +80,12 @@ type SavedKeeperStore = readonly [by: string, usedMs: number, isClosed: boolean]
 type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** The bytes that a store, a chain or an item costs beyond its content, in RAM and on disk (our choice, generous). */
+/**
+ * The bytes that a store, a chain or an item counts against the quota beyond its content, for its overhead, in RAM and
+ * on disk (our choice, generous).
+ */
 const OVERHEAD_BYTES = 128;
-/** The most items in one read, and the bytes after which it ends (our choice: a tenth of a second). */
+/** The most items in one read, and the bytes after which it ends (our choice: they take a tenth of a second). */
 const MAX_READ = 4_096;
 const MAX_READ_BYTES: number = 2 ** 20;
 
@@ -203,7 +209,10 @@ export class KeeperStores {
     return chain === undefined && (store?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
   }
 
-  /** Makes a store read-only for good. */
+  /**
+   * Makes a group's or a file's store read-only for good. Members ask for that after a key rotation or a complete
+   * upload.
+   */
   close(id: string): KeeperOutcome {
     const store = this.#stores.get(id);
     if (store === undefined || store.isClosed) return { changes: [], updates: [] };
@@ -211,7 +220,7 @@ export class KeeperStores {
     return { changes: [saved(store)], updates: [{ shelf: id, state: { isClosed: true, chains: {} } }] };
   }
 
-  /** Deletes a store. */
+  /** Deletes an encrypted store with all its chains. @returns the writes for the disk */
   drop(id: string): readonly KeeperWrite[] {
     this.#changes = [];
     const store = this.#stores.get(id);
@@ -230,7 +239,8 @@ export class KeeperStores {
   }
 
   /**
-   * The numbers of the next items after this one. If the chain has not reached that number, they start at its first.
+   * The numbers of the items for one read: those of the chain after `number`, up to the limits of a read. If the chain
+   * has not reached `number`, as after a loss of data, they start at its first item.
    */
   after(id: string, name: string, number: number): readonly number[] {
     const chain = this.#stores.get(id)?.chains.get(name);

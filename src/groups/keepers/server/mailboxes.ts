@@ -3,15 +3,15 @@
  * docs/protocol/letters.md specifies them. Sans-I/O.
  *
  * Items do not expire, since a device may return after years. Counts bound them instead: the sender with the most items
- * loses one, so no sender can push out those of others. It loses the oldest for the recipient that has most of its
- * items, so each device retains its newest.
+ * loses one, so no sender can push out those of others. The evicted item is that sender's oldest one for the recipient
+ * to whom it has posted most, so each recipient retains the sender's newest item.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { ofLargestOwner } from '../../../base/util/largest-owner.ts';
 import type { KeeperWrite } from './keeper-stores.ts';
 
 export interface MailboxLimits {
-  /** The most items from one sender: a new secret for each device of some large groups. */
+  /** The most items from one sender: enough to post a new secret to every device of several large groups. */
   readonly maxWritten: number;
   /** The most items for one recipient. */
   readonly maxWaiting: number;
@@ -64,7 +64,7 @@ export class Mailboxes {
     return { letter: item, changes };
   }
 
-  /** Only the receiver can delete the items of its mailbox. */
+  /** Deletes the items that a recipient has read. Numbers of items in other mailboxes are ignored. */
   take(to: PeerId, numbers: readonly number[]): readonly KeeperWrite[] {
     const taken = numbers.flatMap((number) => this.#items.get(number) ?? []).filter((item) => item.to === to);
     return taken.map((item) => this.#drop(item));

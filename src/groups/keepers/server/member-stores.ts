@@ -31,7 +31,10 @@ export class MemberStores extends KeeperStoreLinks {
     this.#own = own;
   }
 
-  /** Lets members use a store on this device. Call it again when the members have changed. */
+  /**
+   * Lets a group's members use the encrypted store that this device hosts for them. Call it again when the members have
+   * changed.
+   */
   lend(shelf: string, isMember: (peer: PeerId) => boolean): void {
     this.#lent.set(shelf, isMember);
     this.peers.reconsider(this.topic, [`/shelf/${shelf}`]);
@@ -45,7 +48,7 @@ export class MemberStores extends KeeperStoreLinks {
     return peer === this.#our || this.#lent.get(shelf)?.(peer) === true;
   }
 
-  /** Deletes a store on this device. */
+  /** Deletes an encrypted store that this device hosts for members, as when it leaves the group. */
   drop(shelf: string): void {
     this.#own.poke(MEMBERS, DROP, shelf).catch(() => undefined);
   }

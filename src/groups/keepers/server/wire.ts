@@ -17,7 +17,10 @@ import { isBytes } from '../../../base/util/is-bytes.ts';
 
 /** The name of the keeper agent, which every node runs by default. An app may have an agent called `keeper`. */
 export const KEEPER = 'hearsay/keeper';
-/** The name of the agent that stores shared data for the node's own groups, while its apps do not open them. */
+/**
+ * The name of the agent that stores shared data for the node's own groups, such as documents that the node's app does
+ * not have open.
+ */
 export const MEMBERS = 'hearsay/members';
 
 /**
@@ -37,10 +40,13 @@ export const DROP = 'drop';
 /** The id of the only chain in a store that holds a file. */
 export const FILE_CHAIN: string = '0'.repeat(16);
 
-/** The bytes of a delta in one item. Encryption and the hash link add less than 100 bytes. */
+/** The most bytes of a delta in one item. Encryption and the hash link add less than 100 bytes. */
 export const PART_BYTES: number = 32 * 1024;
 export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
-/** The largest summary. With the largest item it fits a payload of 64 KiB. A full group's log needs 26,000 bytes. */
+/**
+ * The most bytes of a chain's encrypted summary. With the largest item it fits a payload of 64 KiB. The version vector
+ * of a full group needs 26,000 bytes.
+ */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
 export const MAX_MAILBOX_ITEM_BYTES = 4_096;
 
@@ -50,7 +56,10 @@ export type ChainState = readonly [
   number: number,
   /** The hash of the last item, or "". */
   tip: string,
-  /** A keyed hash of the chain's summary. A member with the same hash need not read. "" during an upload in parts. */
+  /**
+   * A keyed hash of the chain's summary. A member whose own summary has the same hash need not read the chain. It is ""
+   * while a delta is being uploaded in parts.
+   */
   mark: string,
   /** The size of all items that no snapshot has superseded. */
   bytes: number,
@@ -59,7 +68,7 @@ export type ChainState = readonly [
 ];
 
 export interface KeeperStoreState {
-  /** True if the store is read-only. */
+  /** True if a member has made the keeper's store read-only, as after a key rotation. */
   readonly isClosed: boolean;
   /** The state of each chain, by its id. */
   readonly chains: Readonly<Record<string, ChainState>>;
@@ -71,7 +80,10 @@ export interface KeeperStoreState {
 export interface Put {
   readonly shelf: string;
   readonly chain: string;
-  /** The hash of the last item that the writer has read. If the tip is another, the keeper refuses with `behind`. */
+  /**
+   * The hash of the last item that the writer has read. If the chain's last item has another hash, the keeper refuses
+   * with `behind`.
+   */
   readonly after: string;
   /** The encrypted item. It is empty if only the summary changes. */
   readonly item: Uint8Array;
@@ -89,7 +101,7 @@ export interface Replacement {
   readonly shelf: string;
   readonly chain: string;
   readonly number: number;
-  /** Opens the commitment in the nonce of the item that is there. */
+  /** Proves that the sender uploaded the stored item: with the sender's id, the salt hashes to that item's nonce. */
   readonly salt: string;
   /** The new item, which must be as long as the stored one. */
   readonly item: Uint8Array;
