@@ -1,4 +1,7 @@
-/** Manages the app entries of a group's log: bounds them, asks members for missing ones, and notes revoked ones. */
+/**
+ * Manages app entries, which the apps that run in a group write to its message log: enforces their quota, asks members
+ * for missing ones (holes), and saves those that a removal has revoked.
+ */
 import { attachmentsIn } from '../files/attachment.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -13,19 +16,22 @@ import { appBlocksKey, closedBlocksKey } from '../core/saved-group.ts';
 import type { AskedReplica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';
 
-/** The name of the replica that fills holes. */
+/** The name of the anti-entropy replica that fetches holes: app entries that are known to exist, and are missing. */
 export const APP_HOLES = 'app-holes';
-/** The key of the newest revoked entries, which are saved for agents that did not run at the time. */
+/** The database key of the newest revoked entries, which are saved for agents that did not run at the time. */
 const REVOKED = 'revoked';
 /** The most bytes of revoked entries that are saved (our choice: thousands of small entries). */
 const MAX_REVOKED_BYTES: number = 2 ** 20;
 /** The share of `limits.maxSavedBytes` up to which this device writes app entries. The chat may take half. */
 const WRITE_SHARE = 1 / 4;
-/** The share up to which this device stores app entries of others. Concurrent writers can exceed the quota together. */
+/**
+ * The share of `limits.maxSavedBytes` up to which this device stores app entries of others. It is above `WRITE_SHARE`,
+ * since concurrent writers can exceed that quota together.
+ */
 const STORE_SHARE = 3 / 8;
-/** The most holes in one request (our choice: they fit one sync message). */
+/** The most missing app entries that one request names (our choice: they fit one anti-entropy message). */
 const MAX_ASKED = 128;
-/** Ticks until the same neighbours are asked for the same holes again (our choice: a minute). */
+/** Ticks until the same neighbours are asked for the same missing app entries again (our choice: a minute). */
 const REPAIR_TICKS = 12;
 
 export interface AppEntriesPort {
@@ -36,12 +42,12 @@ export interface AppEntriesPort {
   /** Whether this device is so full that it stores no entries of others. */
   isFull(): boolean;
   voids(): VoidQuota | undefined;
-  /** Decodes the list, and returns the entries whose signatures are valid. */
+  /** Decodes signed entries, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   outcome(): EventOutcome;
 }
 
-/** An author's app entries after one number, up to and including another. */
+/** A requested range of one author's app entries, by sequence number: `after` is excluded, and `upTo` included. */
 type Span = readonly [author: PeerId, after: number, upTo: number];
 
 export class AppEntries {
@@ -51,7 +57,10 @@ export class AppEntries {
   /** An upper bound on the size of this device's app entries that wait for the next event, in bytes. */
   pendingBytes = 0;
   readonly #port: AppEntriesPort;
-  /** Lists of block indexes by their saved key. They are cached, since the saved values change only after the event. */
+  /**
+   * The values that this object has written under `appBlocksKey` and `closedBlocksKey`, by database key. They are
+   * cached, since `saved` shows a write only after its event.
+   */
   readonly #blocks = new Map<string, readonly number[]>();
   /** Authors for whom {@link appBlocksKey} is known to be saved. */
   readonly #marked = new Set<PeerId>();
@@ -72,7 +81,7 @@ export class AppEntries {
     return (this.log.holes.size === 0 || this.#holes.length === 0) && !this.#port.isFull();
   }
 
-  /** The missing entries that are not void. */
+  /** The author and sequence number of each missing app entry, except void ones, which need not be fetched. */
   get #holes(): readonly (readonly [PeerId, number])[] {
     const voids = this.#port.voids();
     return [...this.log.holes].flatMap(([author, holes]) =>
@@ -138,7 +147,10 @@ export class AppEntries {
     this.#wasComplete = isComplete;
   }
 
-  /** Whether to request the holes now, which waits until anti-entropy has caught up. Call it at each tick. */
+  /**
+   * Whether to request the missing app entries now. The request waits until anti-entropy has caught up. Call it at each
+   * tick.
+   */
   isRepairDue({ isCaughtUp, neighbours }: Pick<AntiEntropy, 'isCaughtUp' | 'neighbours'>): boolean {
     const wanted = this.#wanted;
     if (wanted.length === 0 || !isCaughtUp) return false;
@@ -149,8 +161,8 @@ export class AppEntries {
   }
 
   /**
-   * The replica that fills holes. It brings the entries that the log's replica does not: those below the floor of the
-   * asker or of the sender.
+   * Makes the replica that fetches missing app entries. The message log's own replica does not deliver those below an
+   * author's floor, the sequence number up to which the requester or the sender has pruned.
    * @param take stores an entry, and returns whether it is new
    */
   replica(take: (entry: Entry) => boolean): AskedReplica {
@@ -159,7 +171,8 @@ export class AppEntries {
       lacks: () => false,
       request: () => this.#wanted,
       missing: (request, maxBytes) => {
-        // The delta has the newest part of each span, so that its first entry names the next hole.
+        // If a requested range does not fit, the delta has its newest entries. The oldest of those names its
+        // predecessor, which the requester then asks for.
         const list: Uint8Array[] = [];
         let room = maxBytes;
         for (const [author, after, upTo] of (Array.isArray(request) ? request : [])
@@ -186,7 +199,8 @@ export class AppEntries {
   }
 
   /**
-   * Lists or unlists a block. A block may be rebuilt from other entries, since a removed member can reuse its numbers.
+   * Adds a block's index to the saved list under `key`, or removes it. Removal is needed because a block may be rebuilt
+   * from other entries, when a removed member has reused its sequence numbers.
    */
   #note(key: string, index: number, isListed: boolean): void {
     const indexes = this.#blocksAt(key) ?? [];

@@ -1,6 +1,6 @@
 /**
- * The app entries in a group's log (docs/protocol/apps.md). They share their author's sequence numbers with the chat,
- * and are never evicted. Sans-I/O.
+ * The entries that apps in a group write to its message log (docs/protocol/apps.md). They share their author's sequence
+ * numbers with the chat, and are never evicted. Sans-I/O.
  *
  * A version vector cannot tell evicted chat from a lost app entry. So each entry, of either kind, names its author's
  * previous app entry, and a named entry that is not stored is a hole.
@@ -11,9 +11,12 @@ import { lowerBound, withNumber } from './sorted-entries.ts';
 
 /** An app entry is encoded as an edit of a message whose id has this prefix. No real message has such an id. */
 export const APP_ENTRY = '~';
-/** The most holes that are listed for one author (our choice: more than an honest log has). */
+/** The most missing app entries that are tracked for one author (our choice: only a malicious author causes more). */
 const MAX_HOLES = 1_024;
-/** Stands for the holes past {@link MAX_HOLES}. No entry fills it, and the next start counts anew. */
+/**
+ * A placeholder sequence number for all missing entries past {@link MAX_HOLES}. No entry has it, so the log counts as
+ * incomplete until the next start recomputes the holes.
+ */
 const UNLISTED = 0;
 /** The storage overhead of an entry, in bytes. */
 const SAVED_BYTES = 12;
@@ -39,11 +42,14 @@ export function isOfApp({ changes }: { readonly changes?: { readonly id: string 
 }
 
 export class AppLog<E extends Logged> {
-  /** The entries outside closed blocks, by author, sorted by number. Each author's last entry is among them. */
+  /**
+   * The decoded app entries, without those still in a {@link ClosedBlock}, by author, sorted by number. Each author's
+   * last entry is among them.
+   */
   readonly lines: Map<PeerId, E[]> = new Map<PeerId, E[]>();
-  /** The closed blocks of each author, sorted by number. */
+  /** The saved blocks of each author that have not been decoded yet, sorted by sequence number. */
   readonly #closed = new Map<PeerId, ClosedBlock<E>[]>();
-  /** The numbers of the missing entries, by author. No set is empty. */
+  /** The sequence numbers of the missing app entries, by author. No set is empty. */
   readonly holes: Map<PeerId, Set<number>> = new Map<PeerId, Set<number>>();
   /** The size of all entries on disk, in bytes. */
   bytes = 0;
@@ -52,7 +58,7 @@ export class AppLog<E extends Logged> {
     return [...this.lines.keys()].flatMap((author) => this.by(author));
   }
 
-  /** An author's entries after a number. */
+  /** An author's app entries with a sequence number above `after`. */
   by(author: PeerId, after: number = 0): readonly E[] {
     const line = this.#open(author, after + 1, Infinity);
     return line.slice(lowerBound(line, after + 1));
@@ -62,7 +68,7 @@ export class AppLog<E extends Logged> {
     return withNumber(this.#open(author, number), number);
   }
 
-  /** How many entries of the author come before this number. */
+  /** How many stored app entries of the author have a lower sequence number than this one. */
   countBefore(author: PeerId, number: number): number {
     return lowerBound(this.#open(author, number), number) + lowerBound(this.#closed.get(author) ?? [], number) * BLOCK;
   }
@@ -104,7 +110,10 @@ export class AppLog<E extends Logged> {
     return gone;
   }
 
-  /** Decodes the closed blocks that hold numbers of this range. @returns the author's decoded entries */
+  /**
+   * Decodes the author's saved blocks that overlap this range of sequence numbers.
+   * @returns the author's decoded entries
+   */
   #open(author: PeerId, from: number, to: number = from): E[] {
     const line = this.lines.get(author) ?? [];
     const blocks = this.#closed.get(author) ?? [];

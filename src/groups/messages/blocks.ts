@@ -6,11 +6,17 @@ import type { PeerId } from '../../base/ids.ts';
 
 type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
 
-/** The messages in one block (our choice: a tenth of a millisecond to decode when one of them is needed). */
+/**
+ * The number of messages in one block on disk (our choice: a tenth of a millisecond to decode when one of them is
+ * needed).
+ */
 export const BLOCK = 256;
-/** Messages with more bytes than this stay single, since their size dominates the cost of reading them (our choice). */
+/**
+ * The largest block, in bytes. Messages that total more stay under a key each, since their size dominates the cost of
+ * reading them (our choice).
+ */
 const MAX_BYTES: number = 256 * 1024;
-/** The most blocks that one call of `join` makes (our choice: a few ms). */
+/** The most blocks that one call of `join` builds from singly saved messages (our choice: a few ms of work). */
 const AT_ONCE = 8;
 
 /** The access of {@link Blocks} to the message log and the saved values. */
@@ -27,15 +33,18 @@ interface Singles {
   readonly index: number;
   count: number;
   bytes: number;
-  /** The numbers that wait for {@link Blocks.flush}. */
+  /** The sequence numbers of the messages that {@link Blocks.flush} has yet to save. */
   readonly unsaved: Set<number>;
 }
 
 export class Blocks {
   readonly #port: BlocksPort;
-  /** The single messages, by the key of their future block. */
+  /** The messages that are saved under a key each, grouped by the database key of their future block. */
   readonly #singles = new Map<string, Singles>();
-  /** The element of `#singles` that was used last. It spares consecutive messages building a key. */
+  /**
+   * The element of `#singles` that was used last. Consecutive messages usually share it, which avoids building a map
+   * key for each.
+   */
   #last: Singles | undefined;
   readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
@@ -51,7 +60,7 @@ export class Blocks {
     return this.#unsaved.size > 0;
   }
 
-  /** Counts a single message towards its future block. */
+  /** Counts a singly saved message towards the block that it will join once all of that block's messages are there. */
   found(author: PeerId, number: number, bytes: number): void {
     const index = indexOf(number);
     if (this.#last?.index !== index || this.#last.author !== author) {
@@ -65,7 +74,7 @@ export class Blocks {
     if (singles.count === BLOCK && singles.bytes <= MAX_BYTES) this.#whole.push(singles);
   }
 
-  /** Notes a block that the start has found on disk. */
+  /** Notes a block that was found on disk when the group opened. */
   foundBlock(author: PeerId, index: number): void {
     this.#blocks.add(blockKey(author, index));
   }
@@ -89,7 +98,7 @@ export class Blocks {
     this.#unsaved.clear();
   }
 
-  /** Replaces complete sets of single messages by blocks. */
+  /** Compacts the disk layout: where all messages of a block are saved singly, one block value replaces them. */
   join(): void {
     if (this.#whole.length === 0) return;
     this.#last = undefined;
@@ -143,24 +152,24 @@ export class Blocks {
   }
 }
 
-/** The key of a message that is saved singly. */
+/** The database key of a message that is saved singly. */
 export function messageKey(author: PeerId, number: number | ''): string {
   return `m/${author}/${number}`;
 }
 
-/** The key of a block. Its value is a list of messages. */
+/** The database key of a block. Its value is a list of messages. */
 function blockKey(author: PeerId, index: number): string {
   return `block/${author}/${index}`;
 }
 
-/** The numbers of the messages in a block. */
+/** The sequence numbers of the messages in the block with this index. */
 export function numbersOf(index: number): readonly number[] {
   const numbers: number[] = [];
   for (let i = 1; i <= BLOCK; i += 1) numbers.push(index * BLOCK + i);
   return numbers;
 }
 
-/** The index of the block that a number belongs to. */
+/** The index of the block that holds the message with this sequence number. */
 export function indexOf(number: number): number {
   return Math.floor((number - 1) / BLOCK);
 }

@@ -40,7 +40,10 @@ export class ChangeIndex {
   }
 }
 
-/** A take-back is final, and so is an erased edit, which holds one. */
+/**
+ * Whether a change overrides all edits of its message. A take-back does, and so does an erased edit, which carries the
+ * take-back in place of its content.
+ */
 export function isFinal({ changes, takeBack }: Entry): boolean {
   return changes?.isTakenBack === true || takeBack !== undefined;
 }

@@ -12,20 +12,26 @@ const MAX_COPIES = 32;
 /** Separates the id from the hash in the origin of a forked message. */
 const SEPARATOR = '#';
 
-/** The origin that a copy of a forked message names. Two messages have that id, so it needs the hash, too. */
+/**
+ * The `origin` by which a copy names its forked original. After a fork two messages have the same id, so the origin has
+ * the original's hash, too.
+ */
 export function forkOrigin({ author, number, signed }: Entry): string {
   return idOf(author, number) + SEPARATOR + hashOfMessage(signed);
 }
 
-/** Splits an origin into the id and, for a forked message, the hash. */
+/** Splits a copy's `origin` into the original's id and, for a forked message, the hash. */
 export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
   return origin.split(SEPARATOR, 2) as [string, string?];
 }
 
 export class Copies {
-  /** The copies of each origin. A dropped copy stays listed while another is stored, so that the other stays hidden. */
+  /**
+   * The copies of each original message, by their `origin`. A dropped copy stays listed while another is stored, so
+   * that a hidden duplicate does not appear in its place.
+   */
   readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
-  /** The origins of the copies of each forked message, by its id. */
+  /** For the id of each forked message: the `origin` values of its copies, one for each version of the message. */
   readonly #forks = new Map<string, Set<string>>();
   readonly #isSamePerson: (one: PeerId, other: PeerId) => boolean;
 
@@ -66,7 +72,10 @@ export class Copies {
     return isCopied || this.#copiesOf(entry, entry.origin).some((other) => other < id);
   }
 
-  /** The ids under which a change may name this message. A take-back from a replaced group names its origin. */
+  /**
+   * The ids under which a change may name this message. A take-back that was written in a group before it was merged
+   * into this one names the message by its `origin`.
+   */
   idsOf(id: string, entry: Entry): readonly string[] {
     if (entry.origin === undefined) return [id];
     return [id, ...this.#copiesOf(entry, entry.origin), forkedIdOf(entry) ?? id, entry.origin];
@@ -92,9 +101,9 @@ export function forkedIdOf({ author, origin }: Entry): string | undefined {
 }
 
 /**
- * Whether a change applies to this entry. A forked id names two messages, so a change has the hash of its target.
- * Release 9ff840f omits the hash. The messages' author signs such a change again for the right copy, and a change by
- * another device applies to both.
+ * Whether an edit or a take-back applies to this entry. After a fork one id names two messages, so a change has the
+ * hash of its target. Release 9ff840f omits that hash. If the forked device signed such a change, it applies to neither
+ * copy, and the device signs it again for the right one. If another device signed it, it applies to both.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
   if (changes?.id !== forkedIdOf(entry)) return true;

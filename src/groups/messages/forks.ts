@@ -18,12 +18,17 @@ import type { MessageCodec } from './wire.ts';
 
 /** The name of the replica through which a device fetches the members' versions of its forked messages. */
 export const FORK = 'fork';
-/** The key under which a member saves the last number before a broken link in an author's hash chain. */
+/**
+ * The database key under which a member saves the last sequence number before a broken link in an author's hash chain.
+ */
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
 /** The most own messages that are compared, from the mismatch backwards (our choice: their hashes fit one message). */
 const MAX_COMPARED = 512;
 
-/** The number and the short hash of a neighbour's message, as this device has it. */
+/**
+ * The sequence number and short hash of a message that a neighbour wrote, as stored here. The neighbour compares them
+ * with its own log to detect a fork.
+ */
 export type ForkTip = readonly [number: number, hash: string];
 
 export interface ForksPort {
@@ -31,22 +36,25 @@ export interface ForksPort {
   readonly log: MessageLog;
   readonly saved: ReadonlyMap<string, unknown>;
   readonly codec: MessageCodec;
-  /** Decodes the list, and returns the entries whose signatures and content are valid. */
+  /** Decodes signed entries, and returns those whose signatures and content are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
-  /** Called once a fork is proven. This device must then skip all numbers that members may have seen. */
+  /** Called once a fork is proven. This device must then skip all sequence numbers that members may have seen. */
   forked(): void;
   append(fields: MessageFields): void;
-  /** Asks the neighbours for {@link FORK}. */
+  /** Asks the neighbours for their versions of this device's forked messages, through the replica {@link FORK}. */
   ask(): void;
 }
 
 export class Forks implements AskedReplica {
   readonly #port: ForksPort;
-  /** The highest number of this device's log with a known mismatch. */
+  /**
+   * The highest sequence number at which a member is known to have another message of this device than the one here.
+   */
   #upTo = 0;
   #isReported = false;
   /**
-   * Flags for {@link act}: this event has seen a mismatch, or has brought back an edit or a take-back of this device.
+   * Flags for {@link act}: this event has shown a sign of a fork, or a member has sent back an edit or a take-back of
+   * this device.
    */
   #isDue = false;
   #hasChanges = false;
@@ -55,7 +63,10 @@ export class Forks implements AskedReplica {
     this.#port = port;
   }
 
-  /** The tips by which a neighbour can detect a fork of its log: its last message, and one before a broken link. */
+  /**
+   * The data by which a neighbour can detect a fork of its own log: the number and hash of its last message here, and
+   * of the message before a break in its hash chain.
+   */
   tipsOf(peer: PeerId): readonly ForkTip[] {
     const { log, saved } = this.#port;
     const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined];
@@ -79,7 +90,8 @@ export class Forks implements AskedReplica {
   }
 
   /**
-   * Checks a message of this device that a member gave back. Call it with each message of a delta, once it is stored.
+   * Detects a fork when a member sends back one of this device's own messages that does not link to the stored one
+   * before it. Call it with each message of a delta, once it is stored.
    */
   returned(entry: Entry): void {
     const { our, log } = this.#port;
@@ -137,7 +149,7 @@ export class Forks implements AskedReplica {
         ? []
         : [[theirs, ours] as const];
     });
-    // The members' versions were written first.
+    // The members' versions are copied first, since they were written before this device's.
     const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
       ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHashOfMessage(signed)),
     );
@@ -149,8 +161,9 @@ export class Forks implements AskedReplica {
   }
 
   /**
-   * Signs this device's edits and take-backs of forked messages again, each for the copy of the version that it meant.
-   * @param forked entries whose own numbers are forked
+   * Signs this device's edits and take-backs of forked messages again, so that each names the copy of the version that
+   * it was written for.
+   * @param forked entries that are themselves one of two versions with the same sequence number
    */
   #copyChanges(forked: readonly Entry[] = []): void {
     const copied = new Set(this.#copied);
@@ -172,7 +185,8 @@ export class Forks implements AskedReplica {
   #copy(entry: Entry, changes: MessageFields['changes'] = entry.changes): void {
     // The entry is decoded anew, since the app may have mutated the object in its history.
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
-    // An erased message has no content to copy. A copy of its take-back records that it was handled.
+    // An erased message has no content to copy. Its take-back is copied instead, so that the message is not repaired
+    // again.
     this.#port.append({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
   }
 

@@ -22,7 +22,8 @@ export interface ReceiptsPort extends DirectPort {
 
 /**
  * The unsigned receipt for an author who is a neighbour: that author's line of this device's version vector.
- * @returns `undefined` if the author has other devices, which need the signed broadcast, or gets no receipt
+ * @returns `undefined` if the author has other devices, which need the signed broadcast. Also if this device or the
+ *   author is no member, the author speaks only version 1 of anti-entropy, or the group is too large for receipts
  */
 export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
   if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;
@@ -49,7 +50,8 @@ export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): vo
 }
 
 /**
- * Reads a neighbour's version vector as a receipt for all devices of this user. `undefined` if it has none of theirs.
+ * Reads a neighbour's version vector as a delivery receipt for all devices of this user.
+ * @returns `undefined` if the neighbour has no message of those devices
  */
 export function receiptIn(
   summary: unknown,

@@ -18,17 +18,26 @@ export interface MessageChange {
   readonly isTakenBack: boolean;
   /** The hash of the target message, or a prefix of that hash. */
   readonly hash?: string;
-  /** The origin of the target message, so that the change names its copies, too. Since group protocol v3. */
+  /**
+   * The `origin` of the target message, if that is a copy, so that the change applies to the other copies, too. Since
+   * group protocol v3.
+   */
   readonly origin?: string;
 }
 
-/** The fields of a message that its author chooses. A new one also needs `bodyOf` and `messageFieldsIn`. */
+/**
+ * The fields of a message that its author chooses. A new field must also be encoded in `bodyOf`, and decoded in
+ * `messageFieldsIn`.
+ */
 export interface MessageFields {
   readonly data: unknown;
   readonly changes?: MessageChange | undefined;
-  /** Names the message that this is a copy of. Of one person's copies with the same origin, one shows. */
+  /**
+   * Set on a message that was signed again after a fork or a merge of groups: names the original. Of one person's
+   * copies with the same origin, the app sees only one.
+   */
   readonly origin?: string | undefined;
-  /** The number of the author's last app entry before this one, if there is any. See `app-log.ts`. */
+  /** The sequence number of the author's last app entry before this one, if there is any. See `app-log.ts`. */
   readonly previousApp?: number | undefined;
 }
 
@@ -82,15 +91,18 @@ export interface Entry extends MessageFields {
   readonly author: PeerId;
   /** The sequence number in the author's log: 1, 2, 3 … */
   readonly number: number;
-  /** When its author signed it, in ms since 1970, by the author's clock. */
+  /** When the author signed the message, in ms since 1970, by the author's clock. */
   readonly at: number;
   /** The Lamport timestamp, by which messages sort: higher than that of all messages that the author had seen. */
   readonly order: number;
-  /** When this device stored it, in ms since 1970. */
+  /** When this device stored the message, in ms since 1970. */
   readonly seenAt?: number;
-  /** The hash of the author's message before it in hex, or "". */
+  /** The link of the hash chain: the hash of the author's previous message in hex, or "" if the author had none. */
   readonly link: string;
-  /** The signed bytes whose hash is known to be {@link link}, so that nobody hashes them again. Never stored. */
+  /**
+   * The signed bytes of the author's previous message, if their hash is already known to be {@link link}. It saves
+   * hashing them again, and is never stored.
+   */
   follows?: Uint8Array | undefined;
   /** The message as its author signed it. */
   readonly signed: Uint8Array;
@@ -102,7 +114,7 @@ export interface Entry extends MessageFields {
   readonly size?: number;
   /** True if release 8aa7245 cannot read the message. */
   readonly isExtended?: boolean;
-  /** True if this release cannot read the message either. It is only stored and forwarded. */
+  /** True if even this release cannot parse the message, which is then only stored and forwarded. */
   readonly isUnreadable?: boolean;
 }
 
@@ -132,9 +144,15 @@ interface StoredLine extends Line {
 /** A log's summary as plain data. For each author: floor, high, and then the first and last number of each gap. */
 export type VersionVector = Readonly<Record<string, readonly number[]>>;
 
-/** The most gaps of one author (our choice). Past it, the floor rises above the oldest gap. */
+/**
+ * The most gaps in one author's sequence numbers (our choice). Past it, the oldest gap counts as pruned, and is no
+ * longer requested.
+ */
 const MAX_GAPS = 64;
-/** The most gaps in one summary, so that it fits a payload. A line whose gaps do not fit ends before them. */
+/**
+ * The most gaps in one summary, so that it fits a payload. If an author's gaps do not fit, the summary omits that
+ * author's messages from the first such gap on.
+ */
 const MAX_SUMMARY_GAPS = 1_024;
 const NOTHING: Line = { floor: 0, high: 0, gaps: [] };
 
@@ -146,12 +164,21 @@ export class MessageLog {
   count = 0;
   bytes = 0;
   #last = 0;
-  /** True if the log has a message that release 8aa7245 cannot read, so that its nodes need a filtered summary. */
+  /**
+   * True if the log has a message that release 8aa7245 cannot read, so that nodes of that release need a filtered
+   * summary.
+   */
   hasExtended = false;
-  /** How many of an author's missing messages only wait for their take-back. Each may be a gap beyond the limit. */
+  /**
+   * How many of an author's messages have arrived without content, and wait for their take-back. Each is a gap
+   * meanwhile, and raises the limit `MAX_GAPS` by one.
+   */
   blanksOf: (author: PeerId) => number = () => 0;
 
-  /** @param countsUpTo the author's last message that counts: 0 for a stranger, `Infinity` for a member */
+  /**
+   * @param countsUpTo the sequence number of the author's last message that counts: 0 for a stranger, `Infinity` for a
+   *   member
+   */
   constructor(countsUpTo: (author: PeerId) => number) {
     this.#countsUpTo = countsUpTo;
   }
@@ -193,7 +220,7 @@ export class MessageLog {
     return merged(chat.slice(lowerBound(chat, after + 1)), this.apps.by(author, after));
   }
 
-  /** The author's highest number that this device knows of. */
+  /** The author's highest sequence number that this device knows of. */
   high(author: PeerId): number {
     return this.#lines.get(author)?.high ?? 0;
   }
@@ -204,7 +231,8 @@ export class MessageLog {
 
   /**
    * Adds an entry.
-   * @param hasRoom if false, an app entry becomes a hole. Its number is noted, so that the chat after it can arrive
+   * @param hasRoom if false, an app entry is not stored, and is tracked as missing. Its sequence number still counts as
+   *   received, so that the chat after it can arrive
    * @returns whether the entry is new and counts
    */
   add(entry: Entry, hasRoom: boolean = true): boolean {
@@ -212,7 +240,7 @@ export class MessageLog {
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     if (!Number.isSafeInteger(number) || number < 1 || number > this.#countsUpTo(author)) return false;
     const isApp = isOfApp(entry);
-    // The floor applies only to chat, so an app entry below it is still accepted.
+    // Only chat is pruned, so an app entry is accepted even below the floor, up to which the author's chat was pruned.
     if (isApp && hasRoom ? this.get(author, number) !== undefined : has(line, number)) return false;
     this.#lines.set(author, line);
     if (number <= line.high) line.gaps = line.gaps.flatMap((gap) => without(gap, number));
@@ -257,7 +285,7 @@ export class MessageLog {
 
   /**
    * Restores an author's saved entries, and decodes as few as it can. Call {@link restoreFloor} first.
-   * @param entries sorted by number. Every entry of a closed block counts
+   * @param entries sorted by number. The caller guarantees that all entries of each undecoded block count
    * @param isApp set for an author who has written app entries
    */
   restore(
@@ -277,7 +305,8 @@ export class MessageLog {
       const isBlock = 'open' in entry;
       const isChat = !isBlock && isApp?.(entry) !== true;
       const end = isBlock ? number + BLOCK - 1 : number;
-      // An entry right after an app entry names that one, so it reveals no hole, and need not be decoded.
+      // An entry right after a stored app entry has that entry as its `previousApp`. So it cannot reveal a missing app
+      // entry, and need not be decoded.
       if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
       if (isBlock) blocks.push(entry);
       else if (!isChat) apps.push(entry);
@@ -285,7 +314,8 @@ export class MessageLog {
       if (end <= line.high) continue;
       if (number > line.high + 1) {
         gaps.push([line.high + 1, number - 1]);
-        // A device that ran on an outdated copy skips numbers, and its Lamport clock goes back.
+        // A device that ran on an outdated copy of its data skips numbers, and its Lamport clock goes back. So the
+        // highest timestamp may be that of the entry before a gap.
         this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)));
       }
       line.high = end;
@@ -335,7 +365,8 @@ export class MessageLog {
       const sizes = [...people.values()].map((each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
       const most = Math.max(...sizes);
       const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
-      // The oldest message among all of the person's devices goes. One device's line may hold only an unsent message.
+      // The oldest message among all of the person's devices is evicted. Choosing a device first could evict its only
+      // message before that is sent.
       const line = maxBy(lines, ({ entries }) => -(entries[0]?.order ?? Infinity))!;
       const oldest = line.entries.shift()!;
       raise(line, Math.max(line.floor, oldest.number));
@@ -356,7 +387,7 @@ export class MessageLog {
     return gone;
   }
 
-  /** The number up to which an author's messages were dropped for good. */
+  /** An author's floor: the sequence number up to which its messages were pruned, and are not fetched again. */
   floor(author: PeerId): number {
     return this.#lines.get(author)?.floor ?? 0;
   }
@@ -402,7 +433,7 @@ export class MessageLog {
 
   /**
    * Whether a member with this summary has a message that this log lacks.
-   * @param orHad also counts messages that it has pruned
+   * @param orHad also counts messages that the member has pruned
    */
   lacks(theirs: unknown, orHad: boolean = false): boolean {
     for (const [author, { floor, high, gaps }] of linesOf(theirs)) {
@@ -416,8 +447,9 @@ export class MessageLog {
   }
 
   /**
-   * The messages that a member with this summary lacks, oldest first for each author. At least one, then as many as
-   * fit. A cut falls on the end of a block if that keeps half of them, so that the receiver saves none singly.
+   * The messages that a member with this summary lacks, oldest first for each author. The result has as many as fit
+   * `maxBytes`, and at least one. If it is cut short, it ends with a whole storage block (`blocks.ts`) where that keeps
+   * at least half of the messages, so that the receiver can save them as blocks at once.
    * @param isLegacy omits the messages that release 8aa7245 cannot read
    */
   missing(theirs: unknown, maxBytes: number, isLegacy: boolean = false): readonly Entry[] {
@@ -462,7 +494,10 @@ export class MessageLog {
   }
 }
 
-/** Encodes a line with its first `count` gaps. The encoded line ends before the next gap. */
+/**
+ * Encodes one author's line of a version vector with its first `count` gaps. If there are more, the encoded `high`
+ * stops before the next gap.
+ */
 function summaryOf({ floor, high }: Line, gaps: readonly Range[], count: number): readonly number[] {
   return [floor, (gaps[count]?.[0] ?? high + 1) - 1, ...gaps.slice(0, count).flat()];
 }
@@ -471,7 +506,7 @@ function orderOf(entry: Entry | undefined): number {
   return entry?.order ?? 0;
 }
 
-/** The key of an author's floor: the number up to which its messages were pruned. */
+/** The database key of an author's floor: the sequence number up to which its messages were pruned. */
 export function floorKey(author: PeerId): string {
   return `floor/${author}`;
 }
@@ -481,12 +516,12 @@ function bytesOf(entry: Entry): number {
   return entry.size ?? entry.signed.length;
 }
 
-/** Whether the line has the message, or had it before pruning. */
+/** Whether one author's line of a version vector covers this sequence number: the message is stored, or was pruned. */
 function has({ floor, high, gaps }: Line, number: number): boolean {
   return number <= floor || (number <= high && !gaps.some(([from, to]) => from <= number && number <= to));
 }
 
-/** The gaps of a line, plus the messages that release 8aa7245 cannot read. */
+/** The gaps in one author's sequence numbers, plus the messages that release 8aa7245 cannot read. */
 function gapsForLegacy({ gaps, entries }: StoredLine): readonly Range[] {
   const hidden = entries.flatMap(({ number, isExtended }): Range[] => (isExtended === true ? [[number, number]] : []));
   return joined([...gaps, ...hidden]);
@@ -503,7 +538,7 @@ function joined(ranges: readonly Range[]): readonly Range[] {
   return all;
 }
 
-/** Raises the floor of a line, and gives up all gaps below it. */
+/** Marks an author's messages up to `floor` as pruned, so that the gaps among them are no longer requested. */
 function raise(line: StoredLine, floor: number): void {
   line.floor = floor;
   line.gaps = line.gaps.filter(([, to]) => to > floor).map(([from, to]) => [Math.max(from, floor + 1), to]);

@@ -15,10 +15,13 @@ export function timeOfTie({ order, at }: Pick<Entry, 'order' | 'at'>): number {
 }
 
 export class CausalOrder {
-  /** The rank of each message, by author and number. */
+  /** The sort key of each message, by author and number. */
   readonly #ranks = new Map<PeerId, Map<number, number>>();
 
-  /** Ranks a message. @returns whether that has lowered the ranks of earlier messages of its author */
+  /**
+   * Gives a message its rank, which is its sort key (see {@link rankOf}).
+   * @returns whether that has lowered the ranks of earlier messages of its author
+   */
   add(entry: Pick<Entry, 'author' | 'number' | 'order'>): boolean {
     const { author, number } = entry;
     const ranks = this.#ranks.get(author) ?? new Map<number, number>();
@@ -30,7 +33,10 @@ export class CausalOrder {
     return earlier < number - 1;
   }
 
-  /** The rank that a message gets when it is added. */
+  /**
+   * The sort key that {@link add} would give a message: its Lamport timestamp, capped by the sort key of its author's
+   * next message.
+   */
   rankFor({ author, number, order }: Pick<Entry, 'author' | 'number' | 'order'>): number {
     return Math.min(order, this.#ranks.get(author)?.get(number + 1) ?? Infinity);
   }

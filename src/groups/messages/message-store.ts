@@ -31,7 +31,10 @@ export interface Retention {
 
 /** The share of its message bytes that a device retains when it runs full (our choice). */
 const STILL_FITS = 0.8;
-/** Below this many bytes, a full device stores no messages of others (our choice: a message with a small photo). */
+/**
+ * Below this many bytes, a device that has run out of disk quota stops storing messages of others (our choice: a
+ * message with a small photo).
+ */
 const MIN_RETAINED_BYTES: number = 64 * 1_024;
 
 /** The group's saved values, and the contexts of its signatures. */
@@ -42,7 +45,7 @@ interface Stored {
   readonly maxSavedBytes: number;
   /** Called when the set of tombstones has changed. */
   tombstonesChanged(): void;
-  /** Has the content of this entry purged from the database's files, and redacted at keepers. */
+  /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
 }
 
@@ -51,7 +54,9 @@ export class MessageStore {
   readonly #log: MessageLog;
   readonly #members: MembershipLog;
   readonly #protocol: GroupProtocol;
-  /** `undefined` if this version of the group protocol only hides messages. */
+  /**
+   * `undefined` if this version of the group protocol only hides taken-back messages, and does not erase their content.
+   */
   readonly #eraser: Eraser | undefined;
   readonly #outcome: () => EventOutcome;
   #retention: Retention;
@@ -62,7 +67,7 @@ export class MessageStore {
   voids: VoidQuota | undefined;
   /** The entries of the current event that have yet to be reported to the handle. */
   #fresh: Entry[] = [];
-  /** Entries whose erased forms are in {@link #fresh}. */
+  /** Entries that the current event has erased, to be reported as dropped. Their erased forms are in {@link #fresh}. */
   readonly #replaced: Entry[] = [];
 
   /** @param outcome returns the effects of the current event */
@@ -130,7 +135,8 @@ export class MessageStore {
   /** All entries that the app may read, tombstones included. Each author's are sorted by number. */
   get entries(): readonly Entry[] {
     const all = this.#log.entries;
-    // Filtering decodes every entry, which takes longer than the rest of a start, so it is skipped if possible.
+    // Filtering decodes every entry, which takes longer than all else in opening a group. So it is skipped unless an
+    // entry may be unreadable.
     const entries = this.#log.hasExtended ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
     const more = this.tombstones.entries.filter(({ author, number }) => this.#log.get(author, number) === undefined);
     if (more.length === 0) return entries;
@@ -157,7 +163,7 @@ export class MessageStore {
     return { ...this.#retention, ...(isFull ? { isFull } : { bytes }) };
   }
 
-  /** False for an entry without content, unless it holds a take-back by the same person. */
+  /** Whether an entry is acceptable: one without content must carry a take-back by the person who wrote the entry. */
   accepts(entry: Entry): boolean {
     return this.#eraser?.accepts(entry) !== false;
   }
@@ -169,7 +175,7 @@ export class MessageStore {
     return entry !== undefined && this.#store(entry, given.follows);
   }
 
-  /** @param follows see {@link Entry.follows} */
+  /** Adds an entry to the message log, saves it, and checks its hash links. @param follows see {@link Entry.follows} */
   #store(entry: Entry, follows: Uint8Array | undefined): boolean {
     const { author, number, signed: bytes } = entry;
     if (this.#retention.isFull === true && author !== this.#our) {
@@ -208,7 +214,7 @@ export class MessageStore {
   /** Applies the event's take-backs, saves its messages, and reports them. Call it at the end of each event. */
   flush(): void {
     if (this.#eraser?.flush() === true) {
-      // A take-back may be longer than the content that it replaces.
+      // A take-back may be longer than the content that it replaces, so the log may now exceed its retention limit.
       this.#prune();
       this.blocks.join();
     }
@@ -270,7 +276,7 @@ export class MessageStore {
   }
 
   /**
-   * Deletes entries that have left the log, and retains their take-backs.
+   * Deletes entries that have left the log, and retains the take-backs among them as tombstones.
    * @param forGood true if they were pruned, and must not come back
    */
   #drop(entries: readonly Entry[], forGood: boolean): void {

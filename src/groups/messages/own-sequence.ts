@@ -16,9 +16,12 @@ const MAX_LOST = 100_000;
 export class OwnSequence {
   readonly #our: PeerId;
   readonly #log: MessageLog;
-  /** The next message has at least this number. */
+  /** The lowest sequence number that this device's next message may have. */
   #from: number;
-  /** The last timestamp of an earlier membership. The next message sorts after it, even if the log lacks that one. */
+  /**
+   * The Lamport timestamp of this device's last message before it left the group. After a rejoin, new messages sort
+   * after that message, even if the log no longer has it.
+   */
   readonly #pastOrder: number;
 
   /**
@@ -32,7 +35,10 @@ export class OwnSequence {
     this.#pastOrder = past?.order ?? 0;
   }
 
-  /** The position of the next message. @param nowMs the wall clock, or 0 if the group orders by a counter alone */
+  /**
+   * The sequence number, Lamport timestamp and predecessor of this device's next message.
+   * @param nowMs the wall clock, or 0 if the group orders by a counter alone
+   */
   next(nowMs: number): { readonly number: number; readonly order: number; readonly before: Entry | undefined } {
     const number = Math.max(this.#log.high(this.#our) + 1, this.#from);
     // The timestamp exceeds all that this device has seen, so that a reply never sorts before its question.
@@ -59,7 +65,8 @@ export class OwnSequence {
   }
 
   /**
-   * Skips all numbers below this one. After a restore it is the time in ms, which no lost message can have reached.
+   * Skips all sequence numbers below `number`. After a restore from a backup, pass the time in ms, which exceeds the
+   * number of any message signed since that backup.
    * @returns the number to save
    */
   skipTo(number: number): number {

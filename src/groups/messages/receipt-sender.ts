@@ -10,14 +10,20 @@ import { RECEIPT_MS } from '../../runtime/broadcast/flooder.ts';
 import type { Broadcast } from '../../runtime/broadcast/broadcast.ts';
 import type { GroupUpdate } from '../core/updates.ts';
 
-/** Authors whose messages come within this time, in ms, share one `got` (our choice). */
+/**
+ * Authors whose messages come within this time, in ms, share one broadcast receipt, the ephemeral message `got` (our
+ * choice).
+ */
 const GATHER_MS = 300;
 
 export interface ReceiptSenderPort {
   readonly our: PeerId;
   readonly clock: Clock;
   topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
-  /** The unsigned receipt for an author, if it takes one. See `directReceipt` in `group-receipts.ts`. */
+  /**
+   * The unsigned receipt for an author, or `undefined` if the author needs a signed one, or gets none. See
+   * `directReceipt` in `group-receipts.ts`.
+   */
   lineFor(author: PeerId): readonly number[] | undefined;
   /** Has the core send its receipts to these authors. */
   sendReceipts(authors: readonly PeerId[]): void;
@@ -30,7 +36,7 @@ export class ReceiptSender {
   readonly #port: ReceiptSenderPort;
   /** Authors who wait for {@link ReceiptSenderPort.sendReceipts}. */
   readonly #waiting = new Set<PeerId>();
-  /** When the topic took the last Receipt for each neighbour. */
+  /** When the last delivery receipt for each neighbour was handed to the group's topic for sending, in ms. */
   readonly #handedMs = new Map<PeerId, number>();
 
   constructor(port: ReceiptSenderPort) {
@@ -58,7 +64,10 @@ export class ReceiptSender {
       else this.#gather(author);
   }
 
-  /** Notes a lost neighbour. If its last Receipt may not have left, it gets one through other members. */
+  /**
+   * Notes a lost neighbour. If the last receipt for that neighbour may still have been queued, another is sent through
+   * the core.
+   */
   left(peer: PeerId): void {
     const sinceMs = this.#port.clock.now() - (this.#handedMs.get(peer) ?? -Infinity);
     this.#handedMs.delete(peer);

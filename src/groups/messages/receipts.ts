@@ -3,10 +3,10 @@ import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isRecord } from '../sync/summaries.ts';
 
-/** The content of a receipt: the last number that a member has of each author. */
+/** The content of a receipt: for each author, the sequence number up to which a member has that author's messages. */
 export type ReceiptNumbers = Readonly<Record<PeerId, number>>;
 
-/** The most devices in a group with receipts (our choice). In a larger one, they would multiply the traffic. */
+/** The most devices in a group with receipts (our choice). In a larger group, receipts would multiply the traffic. */
 export const MAX_RECEIPT_DEVICES = 16;
 
 /** Parses a member's receipt. Malformed fields are skipped. */
@@ -38,7 +38,9 @@ export function numbersIn(
 
 export class Receipts {
   readonly #byPerson: Map<PeerId, ReceiptNumbers>;
-  /** The last result of {@link of}. Adjacent messages usually have the same, and share the array. */
+  /**
+   * The last result of {@link of}. Adjacent messages have usually reached the same people, and then share this array.
+   */
   #last: readonly PeerId[] = [];
 
   constructor(saved: unknown) {

@@ -4,7 +4,10 @@ interface Numbered {
   readonly number: number;
 }
 
-/** The index of the first entry from this number on. Takes constant time if no later number is missing. */
+/**
+ * The index of the first entry whose sequence number is at least `number`. Takes constant time if no later number is
+ * missing.
+ */
 export function lowerBound(entries: readonly Numbered[], number: number): number {
   let high = entries.length;
   if (high === 0) return 0;

@@ -1,6 +1,6 @@
 /**
- * Tombstones: signed take-backs that the log has dropped, because it was full or their author was removed. Members go
- * on replicating them, since an offline member or a backup may still have the message and not its take-back.
+ * Tombstones: signed take-backs that the message log has dropped, because it was full or their author was removed.
+ * Members go on replicating them, since an offline member or a backup may still have the message and not its take-back.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
@@ -10,13 +10,15 @@ import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';
 import type { SetReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';
 
-/** The name of the replica, and the key under which it is saved. */
+/** The name of the tombstones' replica in anti-entropy, and the database key under which they are saved. */
 export const TOMBSTONES = 'retractions';
 /**
  * The most tombstones of a group (our choice: 17 KiB of summary). Past it, the person with the most loses the oldest.
  */
 const MAX_TOMBSTONES = 512;
-/** The largest tombstone under group protocol v2, in bytes. An honest take-back has half as many. */
+/**
+ * The largest tombstone under group protocol v2, in bytes. A take-back that hearsay itself writes is half that size.
+ */
 const MAX_BYTES = 512;
 /** The largest take-back since group protocol v3, whose hashes are longer, in bytes. */
 export const MAX_TAKE_BACK_BYTES = 1_024;
@@ -24,7 +26,7 @@ export const MAX_TAKE_BACK_BYTES = 1_024;
 export interface TombstonesPort {
   /** `undefined` for a device that was never a member. */
   personOf(device: PeerId): PeerId | undefined;
-  /** Decodes the list, and returns the entries whose signatures are valid. */
+  /** Decodes signed entries, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   save(list: readonly Uint8Array[]): void;
   /** Called with the new tombstones from a member's delta. */

@@ -1,6 +1,6 @@
 /**
- * Codecs for the messages of a group: stored ones of v1 and v2, ephemeral ones, and sync messages. Malformed input
- * yields `undefined`, and no decoder throws.
+ * Codecs for the messages of a group: stored ones of v1 and v2, ephemeral ones, and those of anti-entropy. Malformed
+ * input yields `undefined`, and no decoder throws.
  *
  * Members run different releases. So unknown fields are ignored, and signed bytes are never re-encoded. Release 8aa7245
  * is stricter, and refuses an unknown field. {@link Entry.isExtended} marks the messages that it cannot read.
@@ -36,7 +36,10 @@ const message = z.discriminatedUnion('type', [
 export const MAX_KIND_CHARACTERS = 80;
 /** The cap on a Lamport counter: more messages than any group has, and later than any time in ms since 1970. */
 const MAX_ORDER: number = 2 ** 42;
-/** The hex digits of its target's hash in a v2 change: enough to tell two messages with one number apart. */
+/**
+ * How many hex digits of the target message's hash an edit or a take-back has under group protocol v2: enough to tell
+ * apart two forked messages with one sequence number.
+ */
 const CHANGE_HASH_DIGITS = 8;
 
 /** The position of a new message in its author's log and in the group's order. */
@@ -55,7 +58,8 @@ export interface MessageCodec {
   entryOf(signed: Uint8Array): Entry | undefined;
   /**
    * Reads the messages that their authors signed, and leaves out all others.
-   * @param contexts the prefix of this version's signatures, and then those from before an upgrade
+   * @param contexts the domain-separation prefix of this protocol version's signatures, and then those of the versions
+   *   that the group was upgraded from
    */
   entriesIn(list: readonly Uint8Array[], contexts: readonly Uint8Array[]): readonly Entry[];
   /** Signs a new message. */
@@ -139,7 +143,10 @@ export function ownEntry(position: Position, said: MessageFields, link: Uint8Arr
   return Object.assign({}, said, fields);
 }
 
-/** A change of v2 has only the start of its target's hash, and not the target's origin. */
+/**
+ * Converts an edit or a take-back to the form of group protocol v2, which has only a prefix of its target's hash, and
+ * not the target's `origin`.
+ */
 function withShortChange(fields: MessageFields): MessageFields {
   if (fields.changes === undefined) return fields;
   const { id, isTakenBack, hash } = fields.changes;
@@ -196,12 +203,15 @@ function isNatural(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Packs several encoded sync messages into one. Sync version 1 reads no packets, so a single message stays bare. */
+/**
+ * Packs several encoded anti-entropy messages into one packet. A single message stays unwrapped, since version 1 of
+ * anti-entropy cannot read packets.
+ */
 export function packetOf(messages: readonly Uint8Array[]): Uint8Array {
   return messages.length === 1 ? messages[0]! : encodePayload({ type: 'packet', messages });
 }
 
-/** Decodes one sync message, or a packet of them. Unknown and malformed ones are skipped. */
+/** Decodes one anti-entropy message, or a packet of them. Unknown and malformed ones are skipped. */
 export function syncMessagesOf(bytes: Uint8Array): readonly SyncMessage[] {
   const data = dataIn(bytes);
   const { type, messages } = (data ?? {}) as Readonly<Record<string, unknown>>;

@@ -7,9 +7,9 @@
  *     erased    header · 0x01 · the signed take-back that covers it
  *     take-back header, with an empty commitment
  *
- * Links and names hash the header alone, so erasing leaves the hash chain whole. The salt goes with the content, so the
- * header does not confirm a guess. A genuine header with anything else behind it is a blank entry. Nothing here throws
- * for bad bytes.
+ * The hash chain's links, and the hashes by which changes name a message, cover the header alone, so erasing leaves the
+ * hash chain whole. The salt is erased with the content, so the header cannot confirm a guess of that content. A
+ * genuine header with anything else behind it is a blank entry. Nothing here throws for bad bytes.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Erases the content of messages that were taken back, whichever of the two arrives first. `message-store.ts` stores
- * the result, and `take-backs.ts` has the rule.
+ * Erases the content of messages that were taken back, whether the message or its take-back arrives first.
+ * `message-store.ts` stores the result, and `take-backs.ts` has the rule.
  *
  * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
  * take-back that other members accept. An entry that loses its proof becomes a gap again, so no member offers an entry
@@ -19,7 +19,10 @@ import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-messages.ts';
 import { isSamePerson, TakeBacks } from './take-backs.ts';
 
-/** The key of an index, by author, of the entries that are or hold a take-back. It spares a start reading the log. */
+/**
+ * The database key of an index, by author, of the entries that are or carry a take-back. With it, opening a group need
+ * not decode the whole message log.
+ */
 const HOLDERS = 'take-backs';
 /** The most blank entries, which are headers without content, held in memory (our choice: 4 MiB at most). */
 const MAX_BLANKS = 4_096;
@@ -32,25 +35,31 @@ export interface EraserPort {
   save(key: string, value: unknown): void;
   /** Replaces a stored entry by its erased form. */
   replace(entry: Entry, erased: Entry): void;
-  /** Deletes the pruned messages of this author that a block still holds. */
+  /** Deletes the pruned messages of this author that are still on disk, in a block with newer ones. */
   trim(author: PeerId): void;
-  /** Has the content of this entry purged from the database's files, and redacted at keepers. */
+  /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
-  /** Stores an entry that was blank when it arrived. */
+  /** Stores an entry that arrived without content, now that its take-back is known. */
   take(entry: Entry): void;
 }
 
 export class Eraser {
   readonly #port: EraserPort;
-  /** The index that is saved under {@link HOLDERS}. It is read at its first use. */
+  /**
+   * The sequence numbers of the entries that are or carry a take-back, by author. They are read from {@link HOLDERS} at
+   * the first use.
+   */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
   #index: TakeBacks | undefined;
   /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
   readonly #due: Entry[] = [];
-  /** Headers that wait for their take-back, by id. They are gaps meanwhile, which any member can fill. */
+  /**
+   * Messages that arrived without content and wait for their take-back, by id. They are gaps in the log meanwhile,
+   * which any member can fill.
+   */
   readonly #blanks = new Map<string, Entry>();
-  /** The owners of the devices at the last {@link recount}. */
+  /** Which person each device belonged to at the last {@link recount}, as one string, to detect a change. */
   #owners: string | undefined;
 
   constructor(port: EraserPort) {
@@ -58,7 +67,10 @@ export class Eraser {
     port.log.blanksOf = (author) => [...this.#blanks.values()].filter((one) => one.author === author).length;
   }
 
-  /** An entry without content counts only with a take-back by the same person. Otherwise it is still missing. */
+  /**
+   * Whether an entry is acceptable: one without content must carry a take-back by the person who wrote the entry.
+   * Otherwise it is treated as missing.
+   */
   accepts(entry: Entry): boolean {
     const { takeBack, isBlank = false } = entry;
     return takeBack === undefined ? !isBlank : isSamePerson(this.#port.members.members, entry, takeBack);
@@ -144,7 +156,7 @@ export class Eraser {
     const takeBacks = this.#due.splice(0);
     this.#apply(takeBacks);
     for (const takeBack of takeBacks) this.#erasePruned(takeBack);
-    // Storing the erased entries has listed their take-backs again.
+    // Storing the erased entries has queued their take-backs again, which are applied already.
     this.#due.length = 0;
     return true;
   }
@@ -196,7 +208,8 @@ export class Eraser {
 
   #erase(entry: Entry, takeBack: Entry): void {
     const rest = erased(entry, takeBack);
-    // Deleting a file takes its hash, and at a keeper its key. `taken-back-files.ts` does that after this commit.
+    // The hashes and encryption keys of the attachments are saved, because `taken-back-files.ts` needs them to delete
+    // the files, here and at keepers, after this commit.
     const files = attachmentsIn(entry.data).map(({ file, key }) => ({ file, key, name: '', type: '' }));
     const isVoid = this.#port.members.roles?.isVoid(entry.author, entry.number) === true;
     if (files.length > 0 && !isVoid) this.#port.save(filesKey(entry), files);
@@ -205,7 +218,7 @@ export class Eraser {
     this.#port.erased(entry.author, entry.number);
   }
 
-  /** All devices that belong, or belonged, to the authors of these entries. */
+  /** All devices that belong, or belonged, to the people who wrote these entries. */
   #devicesBeside(entries: readonly Entry[]): readonly PeerId[] {
     const people = new Set(entries.flatMap(({ author }) => this.#ownersOf(author)));
     return [...this.#port.members.members.keys()].filter((one) => this.#ownersOf(one).some((id) => people.has(id)));

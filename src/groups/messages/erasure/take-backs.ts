@@ -59,7 +59,10 @@ export class TakeBacks {
   }
 }
 
-/** A message goes by its own name and by that of its original. An edit or a take-back goes by those of its target. */
+/**
+ * The ids and hashes by which an entry is matched with a take-back. For a message, they are its own and, if it is a
+ * copy, its original's. For an edit or a take-back, they are those of its target.
+ */
 function namesOf({ author, number, signed, changes, origin }: Entry): readonly Name[] {
   const name: Name = changes === undefined ? [idOf(author, number), hashOfMessage(signed)] : [changes.id, changes.hash];
   const original = changes === undefined ? origin : changes.origin;
