@@ -5,23 +5,34 @@
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 
-/** The ephemeral messages that each device may send in a burst, and then in each second (our choice). */
+/** The most ephemeral messages that one device may send in a burst, and then in each second (our choice). */
 export const BURST = 200;
 const PER_SECOND = 50;
-/** How far a number may be behind the device's highest, in ms: the delays of two paths in a group differ by less. */
+/**
+ * How far an ephemeral message's number, which is a timestamp, may be behind its author's highest, in ms: the delays of
+ * two paths in a group differ by less.
+ */
 const LATE_MS = 5_000;
-/** A number this close to the local clock counts as current, in ms (our choice: correct clocks are closer). */
+/**
+ * A message whose number, a timestamp, is this close to the local clock counts as current, in ms (our choice: correct
+ * clocks are closer).
+ */
 const NOW_MS = 60_000;
-/** A number this far behind the local clock is stale, in ms: twice the clock skew that neighbours may have. */
+/**
+ * A message whose number, a timestamp, is this far behind the local clock is stale, in ms: twice the clock skew that
+ * neighbours may have.
+ */
 const OLD_MS: number = 48 * 3_600_000;
 /** The most devices that are tracked: more than a group has. */
 const MAX_DEVICES = 1_024;
 
 interface Share {
   readonly budget: TokenBucket;
-  /** The highest number so far. Numbers are times by the device's clock. */
+  /**
+   * The highest number among the device's ephemeral messages so far. The numbers are timestamps by the device's clock.
+   */
   highest: number;
-  /** The first and the highest number since the device's clock was last set back. */
+  /** The first and the highest message number since the device's clock was last set back. */
   first: number;
   last: number;
 }
@@ -41,7 +52,8 @@ export class EphemeralLimiter {
     this.#shares.set(device, share);
     keepNewest(this.#shares, MAX_DEVICES);
     if (share.budget.refill(nowMs) < 1 || number < nowMs - OLD_MS) return false;
-    // Release 8aa7245 numbers by its clock alone, so its numbers fall when that clock is corrected.
+    // Release 8aa7245 numbers its ephemeral messages by its clock alone, so its numbers fall when that clock is
+    // corrected.
     const isSetBack = number < share.first - LATE_MS && isNow(number, nowMs);
     if (!isSetBack && !isInTurn(number, share, nowMs)) return false;
     if (isSetBack) Object.assign(share, { first: number, last: number });
@@ -54,7 +66,8 @@ export class EphemeralLimiter {
 
 function isInTurn(number: number, { highest, last }: Share, nowMs: number): boolean {
   if (number < last - LATE_MS) return false;
-  // Messages from before the clock was set back could be replayed.
+  // After the author's clock was set back, its earlier messages have higher numbers, and could be replayed. So a number
+  // must then be near the local clock, or above all earlier ones.
   return last === highest || number > highest || isNow(number, nowMs);
 }
 

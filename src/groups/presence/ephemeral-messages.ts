@@ -1,7 +1,7 @@
 /**
  * Ephemeral messages of one group, such as cursors, typing and heartbeats (docs/protocol/ephemeral.md). It signs this
- * device's, and verifies and rate-limits those of others. Only the last number is saved, so an offline member never
- * gets them.
+ * device's, and verifies and rate-limits those of others. They are never stored, so an offline member never gets them.
+ * Only the number of this device's last one is saved.
  */
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -26,7 +26,10 @@ import type { EphemeralMessage } from '../messages/wire.ts';
 const SOMEBODY = 'somebody';
 /** An upper bound on the bytes that signing and encrypting add to a message. */
 const ENVELOPE_BYTES = 256;
-/** The name of the unrequested `give` in which a device that comes online gets the last heartbeats of all others. */
+/**
+ * The replica name in the unsolicited anti-entropy `give` by which a device that comes online gets the last heartbeats
+ * of all others.
+ */
 export const HEARTBEATS = 'signs';
 
 export interface EphemeralMessagesPort {
@@ -50,7 +53,7 @@ export class EphemeralMessages {
   readonly #port: EphemeralMessagesPort;
   readonly #limiter = new EphemeralLimiter();
   readonly #numbers: EphemeralNumbers;
-  /** The status in this device's last heartbeat. */
+  /** The user's status (the value of `group.show`) in this device's last heartbeat. */
   #status: unknown;
 
   /** @param lastNumber the saved number of this device's last ephemeral message */
@@ -91,7 +94,8 @@ export class EphemeralMessages {
   sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined, nowMs: number): void {
     const { our, sync, maxRumorBytes } = this.#port;
     const heartbeat = this.heartbeats.next(our, status, plan, sync.neighbours);
-    // Beside a large status, statements wait for a later heartbeat. Neighbours get them by anti-entropy anyway.
+    // If the user's status leaves no room for the membership statements, they wait for a later heartbeat. Neighbours
+    // get them by anti-entropy anyway.
     const fits = !('statements' in heartbeat) || encodePayload(heartbeat).length + ENVELOPE_BYTES <= maxRumorBytes;
     const isRoutine = plan?.isRoutine === true && !('statements' in heartbeat) && isSame(status, this.#status);
     this.send('here', fits ? heartbeat : { ...heartbeat, statements: undefined }, nowMs, isRoutine);
@@ -138,7 +142,8 @@ export class EphemeralMessages {
   /** False for a message of a removed device, for one over the rate limit, and for a stale one. */
   #isWelcome({ author, number }: EphemeralMessage, nowMs: number): boolean {
     const { members } = this.#port;
-    // The clocks of unknown authors differ, so their numbers cannot be compared, and only the rate is limited.
+    // The clocks of unknown authors differ, so the timestamps that number their messages cannot be compared, and only
+    // the rate is limited.
     if (!members.members.has(author)) return this.#limiter.admits(SOMEBODY, nowMs, nowMs);
     return members.isIn(author) && this.#limiter.admits(author, number, nowMs);
   }

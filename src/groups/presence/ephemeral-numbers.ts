@@ -4,7 +4,10 @@
  * Sans-I/O.
  */
 
-/** How far the saved number may lag behind the last one, in ms (our choice: one more write a minute). */
+/**
+ * How far the number on disk may lag behind that of this device's last ephemeral message, in ms (our choice: one more
+ * write a minute).
+ */
 const SAVE_EVERY_MS = 60_000;
 /** A burst of messages may run this far ahead of the clock, in ms. A larger lead means that the clock was set back. */
 const MOMENT_MS = 1_000;
@@ -12,13 +15,17 @@ const MOMENT_MS = 1_000;
 export class EphemeralNumbers {
   #last = 0;
   #saved: number;
-  /** The offset of the numbers from the clock, in ms. It is 0 unless the clock was set back. */
+  /**
+   * The offset of the message numbers, which are timestamps, from the clock, in ms. It is 0 unless the clock was set
+   * back.
+   */
   #aheadMs = 0;
 
   /** @param saved the last number on disk */
   constructor(saved: number = 0, nowMs: number = saved) {
     this.#saved = saved;
-    // The clock was set back since the last run, whose numbers were all below this bound.
+    // The clock was set back since the last run, whose numbers were all below `saved + SAVE_EVERY_MS`. The new numbers
+    // continue from there.
     if (nowMs < saved) this.#last = saved + SAVE_EVERY_MS;
   }
 
@@ -28,7 +35,10 @@ export class EphemeralNumbers {
     return this.#last;
   }
 
-  /** The number to save, at most once in {@link SAVE_EVERY_MS}. Reading it counts as saving it. */
+  /**
+   * The last message number if it is due to be saved, which is at most once in {@link SAVE_EVERY_MS}, and otherwise
+   * `undefined`. The getter assumes that the caller saves it.
+   */
   get toSave(): number | undefined {
     if (this.#last < this.#saved + SAVE_EVERY_MS) return undefined;
     this.#saved = this.#last;

@@ -1,8 +1,8 @@
 /**
- * Builds and reads the content of heartbeats: a device's status, the number of its last message, and its sync version.
- * Heartbeats reach all online members, also through nodes of release 8aa7245, so they carry the membership statements
- * that those nodes do not forward. A device that comes online gets everybody's last heartbeat from one neighbour.
- * Sans-I/O.
+ * Builds and reads the content of heartbeats: a device's status, the number of its last message, and the version of
+ * anti-entropy that it speaks. Heartbeats reach all online members, also through nodes of release 8aa7245, so they
+ * carry the membership statements that those nodes do not forward. A device that comes online gets everybody's last
+ * heartbeat from one neighbour. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
@@ -15,9 +15,12 @@ import { PART_BYTES } from '../sync/summaries.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';
 
-/** The most statements in one heartbeat (our choice: with 4 KiB each, they leave room for the status). */
+/** The most membership statements in one heartbeat (our choice: with 4 KiB each, they leave room for the status). */
 const MAX_STATEMENTS = 4;
-/** How often one member's heartbeats may deliver statements, in ms (our choice: each costs as much as a new member). */
+/**
+ * The least interval at which membership statements are accepted from one member's heartbeats, in ms (our choice:
+ * merging a statement costs as much as adding a member).
+ */
 const STATEMENTS_EVERY_MS = 5_000;
 /** The most heartbeats that are retained: as many as a group has devices. */
 const MAX_HEARTBEATS = 256;
@@ -34,9 +37,15 @@ export class HeartbeatTracker {
   readonly #members: Pick<MembershipLog, 'members' | 'newest'>;
   /** The last message numbers that members have claimed in heartbeats since the last tick. */
   readonly #claims = new Map<PeerId, number>();
-  /** When each member's statements were last accepted, in ms. A member not listed here has yet to get this device's. */
+  /**
+   * When the membership statements in each member's heartbeats were last accepted, in ms. A member that is not listed
+   * is new here, and has yet to get the statements in this device's heartbeat.
+   */
   readonly #statementsTakenMs = new Map<PeerId, number>();
-  /** The claimed number for which each member's gaps were last requested. Numbers that a restore skipped stay a gap. */
+  /**
+   * For each member, the last sequence number in the heartbeat that last caused a request for its missing messages. It
+   * prevents endless requests for numbers that the member skipped after a restore.
+   */
   readonly #searched = new Map<PeerId, number>();
   /** The last heartbeat of each device, this one included. */
   readonly #latest = new Map<PeerId, StoredHeartbeat>();
@@ -49,7 +58,8 @@ export class HeartbeatTracker {
 
   /**
    * The data of this device's next heartbeat.
-   * @param neighbours if this device has just come online, it asks the first one for the online devices
+   * @param neighbours if this device has just come online, it asks the first neighbour for the last heartbeats of the
+   *   online devices
    */
   next(
     our: PeerId,
@@ -81,8 +91,8 @@ export class HeartbeatTracker {
 
   /**
    * Notes a member's heartbeat.
-   * @returns its sync version, its statements (at most every few seconds), and the neighbour that it asks for the
-   *   online devices
+   * @returns the member's version of anti-entropy, the membership statements in the heartbeat (at most every few
+   *   seconds), and the neighbour that the member asks for the online devices
    */
   receive(
     heartbeat: EphemeralMessage,
@@ -119,7 +129,10 @@ export class HeartbeatTracker {
     this.#latest.delete(device);
   }
 
-  /** The heartbeats that are not overdue, as many as fit one sync message, for a device that has just come online. */
+  /**
+   * The heartbeats that are not overdue, as many as fit one anti-entropy message, for a device that has just come
+   * online.
+   */
   all(but: PeerId, nowMs: number): readonly Uint8Array[] {
     let bytes = 0;
     return [...this.#latest].reverse().flatMap(([device, { signed, untilMs }]) => {

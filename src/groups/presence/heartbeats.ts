@@ -14,7 +14,10 @@ import { ANSWER_MS, isArrival, Presence } from './presence.ts';
 import type { ReportedState } from '../api/reported-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** The kinds of ephemeral messages that affect presence. They come from the device itself, or from a neighbour. */
+/**
+ * The kinds of ephemeral messages that affect presence. A device broadcasts `here` and `gone` itself. `hello` stands
+ * for a neighbour's greeting, and `told` for a heartbeat that a neighbour has passed on.
+ */
 export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
 
 /** The part of a group's handle that heartbeats need. */
@@ -45,7 +48,10 @@ export class Heartbeats {
     });
   }
 
-  /** Sends a heartbeat, and ignores a failure. @param isNew true if this device has yet to learn which are online */
+  /**
+   * Sends a heartbeat, and ignores a failure.
+   * @param isNew true if this device has yet to learn which devices are online
+   */
   beat(isNew: boolean = false): void {
     this.#send(isNew).catch(() => undefined);
   }
@@ -54,11 +60,14 @@ export class Heartbeats {
     return this.#reported.hasNeighbours && this.presence.isDue(nowMs);
   }
 
-  /** Notes a heartbeat, a greeting or a goodbye: one of {@link PRESENCE_KINDS}. */
+  /**
+   * Notes a heartbeat, a neighbour's `hello`, or a notice that a device goes offline: one of {@link PRESENCE_KINDS}.
+   */
   receive({ author, kind, data }: EphemeralMessage, nowMs: number): void {
     const { presence } = this;
     if (kind === 'here') {
-      // The author has restarted, or had lost all links. Listing it as offline for a moment resets its cursors.
+      // The author has restarted, or had lost all links. Listing it as offline for a moment makes documents reset that
+      // device's text cursors.
       if (isArrival(data)) this.#listOnline(author);
       if (presence.receive(author, data, nowMs)) this.beat();
     } else if (kind === 'hello') presence.met(author, (data as { readonly status: unknown }).status, nowMs);
@@ -82,7 +91,8 @@ export class Heartbeats {
   #send(isNew: boolean): Promise<void> {
     const plan = this.presence.next(isNew, this.#port.clock.now());
     const data = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
-    // Members now forget this device's ephemeral state. Listing it as offline for a moment makes documents resend it.
+    // After a heartbeat that announces an arrival, members forget this device's ephemeral state, such as cursors.
+    // Listing this device as offline for a moment makes documents resend it.
     if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
     return data;
   }

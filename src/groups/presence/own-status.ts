@@ -1,4 +1,7 @@
-/** The status of `group.show`. Every heartbeat carries it, so a refused one must never become the current one. */
+/**
+ * The status of `group.show`. Every heartbeat carries it, so a status that cannot be sent must never stay current, or
+ * all later heartbeats would fail.
+ */
 import type { Clock } from '../../base/clock.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 
@@ -6,7 +9,10 @@ import { copyData, encodePayload } from '../../marks/payload.ts';
 const SHOW_MS = 50;
 /** Bytes reserved for the other fields of a heartbeat, its signature and its encryption. */
 const HEARTBEAT_BYTES = 1_024;
-/** A heartbeat puts an array and a map around the status. */
+/**
+ * The levels of nesting that a heartbeat adds around the status, an array and a map. They count against CBOR's depth
+ * limit.
+ */
 const HEARTBEAT_DEPTH = 2;
 
 export interface OwnStatusPort {
@@ -19,7 +25,7 @@ export interface OwnStatusPort {
 export class OwnStatus {
   readonly #port: OwnStatusPort;
   #current: unknown = null;
-  /** A copy of the current status for `people`, where the app may change it. */
+  /** A copy of the current status for `people`, so that an app that mutates it does not change the heartbeats. */
   shown: unknown = null;
   /** The last status that was sent. It becomes the current one again if sending a newer one fails. */
   #sent: unknown = null;

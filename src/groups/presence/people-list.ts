@@ -18,7 +18,7 @@ export class PeopleList {
   /** The devices that are online. */
   readonly online$: BehaviorSubject<ReadonlySet<PeerId>> = new BehaviorSubject<ReadonlySet<PeerId>>(new Set());
 
-  /** Rebuilds both lists. @param status the status of this device's user */
+  /** Rebuilds `people$` and `online$`. @param status the status of this device's user */
   list(known: readonly KnownPerson[], muted: ReadonlySet<PeerId>, status: unknown, now: PresenceSnapshot): void {
     const { our, nowMs, presence } = now;
     const people = known

@@ -27,7 +27,10 @@ const JITTER_MS = 1_000;
 const LATE_MS: number = 2 * JITTER_MS;
 /** The time that a probed device has to answer, in ms: a little less than one tick. */
 export const ANSWER_MS = 4_500;
-/** The most probes in a heartbeat. If more devices are late, this one was away, and asks a neighbour instead. */
+/**
+ * The most probes in a heartbeat. If more devices are late, this device itself was probably offline, and asks one
+ * neighbour for their last heartbeats instead.
+ */
 const MAX_ASKED = 4;
 /** A newcomer of release 8aa7245 gets a heartbeat from every device, in groups up to this size (our choice). */
 const MAX_ANSWERS = 8;
@@ -36,15 +39,16 @@ const MAX_DEVICES = 1_024;
 
 /** The scheduling fields of this device's next heartbeat. */
 export interface HeartbeatPlan {
-  /** The following heartbeat comes within this time, in ms. */
+  /** The announced deadline of the heartbeat after this one, in ms from now. */
   readonly nextMs: number;
   /** Late devices to probe. Each answers with a heartbeat. */
   readonly asks: readonly PeerId[];
   /** True if this device does not know which devices are online. */
   readonly isNew: boolean;
   /**
-   * True if the heartbeat is sent only because it is due. A device that misses it probes, so it needs no second path.
-   * An answer does, and so does every heartbeat while a device of release 8aa7245 is online, which never probes.
+   * True if the heartbeat is sent only because it is due. A device that misses such a heartbeat probes the sender, so
+   * members need not forward it redundantly. False for the answer to a probe, and while a device of release 8aa7245 is
+   * online, which never probes.
    */
   readonly isRoutine?: boolean;
 }
@@ -56,7 +60,7 @@ interface LastHeartbeat {
   readonly nextMs: number | undefined;
   /** The time from which the device is late, in ms. */
   lateMs: number;
-  /** When any member probed the device, in ms. */
+  /** When any member first probed the device since this heartbeat, in ms. `undefined` if none has. */
   askedMs: number | undefined;
 }
 
@@ -70,7 +74,7 @@ export class Presence {
   /** A member has probed this device, so the next heartbeat is an answer. */
   #isAsked = false;
   #wasRoutine = false;
-  /** The latest time that a caller gave. */
+  /** The wall-clock time of the last call, in ms, to detect that the clock was set back. */
   #nowMs = -Infinity;
 
   constructor(our: PeerId) {
@@ -146,7 +150,8 @@ export class Presence {
     const late = this.#late(nowMs);
     this.#ask(late, nowMs);
     const wasAway = late.length > MAX_ASKED;
-    // After a change the interval starts short, and then doubles, since some members may have missed the change.
+    // After a change the interval starts short, and then doubles, since members may have missed the heartbeat with the
+    // new status or the arrival.
     const sinceMs = isNew || this.#sentMs === undefined ? 0 : nowMs - this.#sentMs;
     this.#nextMs = Math.max(HEARTBEAT_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
     this.#sentMs = nowMs;
@@ -163,7 +168,10 @@ export class Presence {
     return heartbeat.askedMs === undefined || nowMs < heartbeat.askedMs + ANSWER_MS;
   }
 
-  /** Whether a device of release 8aa7245 is online. It forgets ephemeral state that is not repeated. */
+  /**
+   * Whether a device of release 8aa7245 is online. That release forgets ephemeral state, such as cursors, that is not
+   * repeated.
+   */
   hasLegacy(nowMs: number): boolean {
     return [...this.#heartbeats].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
   }
@@ -197,7 +205,10 @@ export class Presence {
     );
   }
 
-  /** When the wall clock is set back, all stored times move with it. Otherwise no timeout would end for as long. */
+  /**
+   * When the wall clock is set back, all stored times move with it. Otherwise every timeout would be extended by the
+   * size of the step.
+   */
   #followClock(nowMs: number): void {
     const backMs = this.#nowMs - nowMs;
     this.#nowMs = nowMs;
