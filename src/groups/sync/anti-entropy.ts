@@ -24,14 +24,17 @@ import {
   UNKNOWN,
 } from './summaries.ts';
 
-/** The version of the sync messages, not of the group protocol. Release 8aa7245 speaks version 1, and names none. */
+/**
+ * The version of the anti-entropy protocol, which is counted separately from the group protocol. Release 8aa7245 speaks
+ * version 1, and sends no version number.
+ */
 export const SYNC_VERSION = 2;
 
 /** Data that every member should end up with. Four functions connect any CRDT. */
 export interface Replica {
   /**
-   * Describes this replica's content in a few bytes of plain data, such as a version vector. Of an object, members get
-   * only the fields that changed since the last summary.
+   * Describes this replica's content in a few bytes of plain data, such as a version vector. If the summary is an
+   * object, members get only the fields that changed since the last summary.
    */
   summary(): unknown;
   /** Whether a member with this summary has anything that this replica lacks. */
@@ -46,8 +49,8 @@ export interface Replica {
 }
 
 /**
- * A set, whose summary is the list of its ids. From sync version 2 on, a `have` names only the new ids, as the fields
- * of a record. A `want` names the missing ids in the same way, unless the list of those present is shorter.
+ * A set, whose summary is the list of its ids. From version 2 of anti-entropy on, a `have` names only the new ids, as
+ * the fields of a record. A `want` names the missing ids in the same way, unless the list of those present is shorter.
  */
 export interface SetReplica extends Replica {
   readonly isSet: true;
@@ -68,7 +71,8 @@ export interface PartialReplica extends Replica {
 }
 
 /**
- * A replica without a summary. After {@link AntiEntropy.missed}, its `request` takes the summary's place in a `want`.
+ * A replica without a summary. It is fetched only after a call of {@link AntiEntropy.missed}, and its `request` takes
+ * the summary's place in a `want`.
  */
 export interface AskedReplica extends Replica {
   request(): unknown;
@@ -77,14 +81,20 @@ export interface AskedReplica extends Replica {
 type AnyReplica = Replica | SetReplica | VersionedReplica | AskedReplica;
 
 export type SyncMessage =
-  /** To a new neighbour: the hash of all summaries, the user's status, and tips of the neighbour's log (`forks.ts`). */
+  /**
+   * To a new neighbour: the hash of all summaries, the user's status, and hashes of the neighbour's own messages, by
+   * which it detects a fork (`forks.ts`).
+   */
   | { readonly type: 'hello'; readonly hash: string; readonly status: unknown; readonly tips?: unknown }
   /**
    * Summaries, or parts of them, by replica name. Unchanged fields are omitted. If all summaries are `null`, the sender
    * does not have those replicas open.
    */
   | { readonly type: 'have'; readonly summaries: Readonly<Record<string, unknown>> }
-  /** Asks for the delta to `summary`. With an empty name it asks for all summaries, and `summary` has the `version`. */
+  /**
+   * Asks for the delta to `summary`. With an empty name it asks for all summaries, and `summary` has the sender's
+   * `version` of anti-entropy.
+   */
   | { readonly type: 'want'; readonly name: string; readonly summary: unknown }
   /** Part 0, 1, 2 … of the `of` parts of a delta. With `of: 0`, there is nothing to give. */
   | {
@@ -101,7 +111,7 @@ export interface AntiEntropyPort {
   /** Sends to a neighbour. Call {@link AntiEntropy.delivered} once a `give` has arrived. */
   send(to: PeerId, message: SyncMessage): void;
   hashOf(summaries: Readonly<Record<string, unknown>>): string;
-  /** The user's status if the peer is a member, and otherwise `null`. */
+  /** The user's status (the value of `group.show`) if the peer is a member, and otherwise `null`. */
   statusFor(peer: PeerId): unknown;
   tipsFor?(peer: PeerId): readonly unknown[];
   /** Whether the peer may get deltas of this replica. */
@@ -116,16 +126,16 @@ export interface AntiEntropyPort {
 
 /** The target size of a delta that can be divided (our choice: a few hundredths of a second to apply). */
 const DELTA_BYTES: number = 256 * 1024;
-/** The parts of the largest delta: 4 MiB, as much as may be queued on a link. */
+/** The most `give` messages for one delta. They carry 4 MiB, as much as may be queued on a link. */
 const MAX_PARTS: number = (4 * 1024 * 1024) / PART_BYTES;
-/** The flow-control window: the most unacknowledged parts for one neighbour. */
+/** The flow-control window: the most unacknowledged `give` messages for one neighbour. */
 const WINDOW = 8;
-/** After this long without a part, a `want` goes to the next neighbour, in ms. */
+/** The timeout of a `want`, in ms. After this long without a `give`, the next neighbour is asked. */
 export const TIMEOUT_MS = 5_000;
 
 interface Known {
   readonly summary: unknown;
-  /** The part of the summary that this device may lack. `undefined` if it has all of it. */
+  /** The fields of a neighbour's summary that may name data which this device lacks. `undefined` if it lacks none. */
   readonly unmerged: unknown;
 }
 
@@ -134,7 +144,9 @@ interface Neighbour {
   isMet: boolean;
   /** 1 while this device's last `hello` awaits the neighbour's, and -1 while the neighbour's awaits this device's. */
   hellos: number;
-  /** The neighbour's sync version. It is 1 until the neighbour names another. */
+  /**
+   * The version of anti-entropy that the neighbour speaks. It is taken to be 1 until the neighbour announces another.
+   */
   version: number;
   /** The hash in the neighbour's `hello`, until the summaries behind it are known. */
   hash: string | undefined;
@@ -144,7 +156,7 @@ interface Neighbour {
   isKnown: boolean;
   /** True once the neighbour has asked for all summaries. They are long, so it gets them once for each `hello`. */
   isServed: boolean;
-  /** Parts that wait for room in the window, and the number of unacknowledged ones. */
+  /** The `give` messages that wait for room in the flow-control window. `sent` counts the unacknowledged ones. */
   queue: SyncMessage[];
   sent: number;
   /** The neighbour's last `want` for each replica. It is served once the queue is empty. */
@@ -155,7 +167,10 @@ interface Asked {
   readonly peer: PeerId;
   parts: Uint8Array[];
   untilMs: number;
-  /** The neighbour has announced more since the `want`, which its answer cannot contain. */
+  /**
+   * True if the neighbour has announced new data since the `want`. An empty answer then does not prove that it has
+   * nothing more.
+   */
   isOutdated?: boolean;
 }
 
@@ -168,7 +183,7 @@ export class AntiEntropy {
   readonly #first: readonly string[];
   readonly #replicas = new Map<string, AnyReplica>();
   readonly #neighbours = new Map<PeerId, Neighbour>();
-  /** Replicas that some neighbour may have more of. */
+  /** The names of the replicas for which a neighbour may have data that this device lacks. */
   readonly #open = new Set<string>();
   /** Neighbours that get another `hello` at the next tick. */
   readonly #toGreet = new Set<PeerId>();
@@ -179,7 +194,8 @@ export class AntiEntropy {
   /** Replicas with changes that have yet to be announced. */
   readonly #changed = new Set<string>();
   /**
-   * True if the last `want` for a priority replica brought nothing. Until one succeeds, the other replicas do not wait.
+   * True if the last `want` for a priority replica, such as the membership log, brought nothing. Until such a `want`
+   * succeeds, the other replicas do not wait for the priority ones.
    */
   #isHeldUp = false;
 
@@ -203,7 +219,7 @@ export class AntiEntropy {
     for (const peer of this.#neighbours.keys()) this.#sendGone(peer, name);
   }
 
-  /** Whether a neighbour is known not to have this replica open. Sync version 1 does not reveal that. */
+  /** Whether a neighbour is known not to have this replica open. Version 1 of anti-entropy does not reveal that. */
   lacks(peer: PeerId, name: string): boolean {
     const neighbour = this.#neighbours.get(peer);
     return neighbour?.isKnown === true && neighbour.version > 1 && !neighbour.has.has(name);
@@ -218,12 +234,15 @@ export class AntiEntropy {
     return this.#asked.size === 0 && [...this.#neighbours.values()].some(({ isKnown }) => isKnown);
   }
 
-  /** Whether a neighbour has summarised the replica. One that does not take this device for a member yet has not. */
+  /**
+   * Whether any neighbour has sent a summary of this replica. A neighbour sends none until it knows that this device is
+   * a member.
+   */
   hasSummary(name: string): boolean {
     return [...this.#neighbours.values()].some(({ has }) => has.get(name)?.summary !== undefined);
   }
 
-  /** Whether all parts that this device has sent or queued have arrived. */
+  /** Whether all `give` messages that this device has sent or queued have arrived. */
   get isDelivered(): boolean {
     return [...this.#neighbours.values()].every(({ queue: line, sent }) => line.length + sent === 0);
   }
@@ -252,17 +271,18 @@ export class AntiEntropy {
     return Object.fromEntries(all.filter(([, summary]) => summary !== undefined));
   }
 
-  /** A neighbour's sync version. It is 1 until the neighbour names another. */
+  /** The version of anti-entropy that a neighbour speaks. It is taken to be 1 until the neighbour announces another. */
   versionOf(peer: PeerId): number {
     return this.#neighbours.get(peer)?.version ?? 1;
   }
 
-  /** Notes the sync version that a neighbour has named in a heartbeat. */
+  /** Notes the version of anti-entropy that a neighbour has announced in a heartbeat. */
   speaks(peer: PeerId, version: number): void {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined || neighbour.version === version) return;
     neighbour.version = version;
-    // Until now the neighbour has had only the summaries for sync version 1, which omit some data.
+    // So far the neighbour was taken for release 8aa7245, and got summaries without the entries that this release
+    // cannot read. It now gets the full ones.
     const hidden = [...this.#replicas].filter(([, replica]) => forLegacy(replica) !== undefined);
     if (hidden.length > 0)
       this.#sendHave(peer, Object.fromEntries(hidden.map(([name, { summary }]) => [name, summary()])));
@@ -311,7 +331,7 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /** Repeats greetings, times out requests and announces changes. Call it every few seconds. */
+  /** Resends `hello` where needed, times out requests and announces changes. Call it every few seconds. */
   tick(nowMs: number): void {
     for (const peer of this.#toGreet) {
       this.#neighbour(peer).isServed = false;
@@ -349,7 +369,7 @@ export class AntiEntropy {
     if (this.#neighbours.has(peer)) this.#toGreet.add(peer);
   }
 
-  /** Notes that one part has arrived at the neighbour, which frees a slot of the window. */
+  /** Notes that one `give` has arrived at the neighbour, which frees a slot of the flow-control window. */
   delivered(to: PeerId): void {
     const neighbour = this.#neighbours.get(to);
     if (neighbour === undefined || neighbour.sent === 0) return;
@@ -382,7 +402,8 @@ export class AntiEntropy {
   /** Neighbours with equal hashes have equal summaries, so only the first of them is asked for its summaries. */
   #onHello(from: PeerId, neighbour: Neighbour, { hash }: MessageOf<'hello'>, nowMs: number): void {
     neighbour.hellos = Math.max(-1, neighbour.hellos - 1);
-    // The neighbour has reloaded its state, as after a failed write, and no longer knows this device's summaries.
+    // An unexpected second `hello` means that the neighbour has rebuilt its core, as after a failed write, and no
+    // longer knows this device's summaries.
     if (neighbour.isMet && neighbour.hellos < 0) this.#toGreet.add(from);
     const ours = this.#summaries;
     if (hash === this.#port.hashOf(ours)) return this.#learn([neighbour], ours, nowMs);
@@ -400,7 +421,8 @@ export class AntiEntropy {
     if (hash !== undefined && hash === this.#port.hashOf(summaries))
       return this.#learn(this.#waitingFor(hash), summaries, nowMs);
     this.#learn([neighbour], summaries, nowMs);
-    // The neighbour has changed since its `hello`, so it cannot answer for others with that hash.
+    // The neighbour's summaries no longer match the hash in its `hello`, so the other neighbours that sent this hash
+    // must be asked themselves.
     if (hash !== undefined) this.#askEachForAll();
   }
 
@@ -472,7 +494,8 @@ export class AntiEntropy {
       this.#port.learned?.(neighbour.peer, summaries);
     }
     for (const [name] of known) this.#open.add(name);
-    // Their membership has changed. They may now count this device as a member, and give data that they withheld.
+    // These neighbours' membership log or secrets may have changed. They may now count this device as a member, and
+    // give data that they withheld.
     if (known.some(([name]) => this.#first.includes(name))) this.#recheck(neighbours);
     this.#ask(nowMs);
   }
@@ -492,7 +515,10 @@ export class AntiEntropy {
     this.#open.add(name);
   }
 
-  /** Moves a neighbour that gave nothing new to the end of the order. @param empty a replica of which it has no more */
+  /**
+   * Moves a neighbour that gave nothing new to the end of the order in which neighbours are asked.
+   * @param empty a replica for which the neighbour has no more data
+   */
   #comesLast(peer: PeerId, empty?: string): void {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined) return;
@@ -503,8 +529,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Sends a `want` for each replica that is behind, each to one neighbour. Once none is outstanding, it announces the
-   * changes.
+   * Sends a `want` for each replica that is behind, each to one neighbour. Once no `want` is outstanding, it announces
+   * the summaries that merging has changed.
    */
   #ask(nowMs: number): void {
     for (const name of [...this.#first, ...this.#open]) {
@@ -533,7 +559,10 @@ export class AntiEntropy {
     }
   }
 
-  /** Reports that a replica is not open here. Sync version 1 is not told, since it would take `null` for a summary. */
+  /**
+   * Tells a neighbour that a replica is not open on this device. A neighbour with version 1 of anti-entropy is not
+   * told, since it would take `null` for a summary.
+   */
   #sendGone(to: PeerId, name: string): void {
     if (this.versionOf(to) > 1) this.#port.send(to, { type: 'have', summaries: { [name]: null } });
   }
@@ -555,7 +584,7 @@ export class AntiEntropy {
     );
   }
 
-  /** Sends as many parts as the window allows. */
+  /** Answers a neighbour's `want`s with as many `give` messages as the flow-control window allows. */
   #sendParts(to: PeerId, neighbour: Neighbour): void {
     while (neighbour.sent < WINDOW) {
       const [request] = neighbour.queue.length === 0 ? neighbour.wants : [];
@@ -623,7 +652,7 @@ function forLegacy(replica: AnyReplica | undefined): Pick<Replica, 'summary' | '
   return replica !== undefined && 'forLegacy' in replica ? replica.forLegacy() : undefined;
 }
 
-/** The sync version in a request for all summaries. Version 1 sends `null`. */
+/** Reads the sender's version of anti-entropy from its request for all summaries. Version 1 sends `null`. */
 function versionIn(summary: unknown): number {
   const version = isRecord(summary) ? summary['version'] : undefined;
   return typeof version === 'number' ? version : 1;

@@ -23,11 +23,17 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
 
 /** The name of the map's replica, and the key prefix of its saved entries. */
 export const MAP = 'map';
-/** The key that records that an invite link was made. Such a group no longer counts as private. */
+/**
+ * The key in the shared map that records that an invite link was made. Such a group no longer counts as private to one
+ * user.
+ */
 export const INVITED = 'invited';
-/** The bytes that one device may write (our choice: 16 MiB with 256 devices). */
+/** The most bytes that one device may have in a group's shared map (our choice: 16 MiB with 256 devices). */
 const MAX_BYTES: number = 64 * 1_024;
-/** The bytes that one device may write in the group of a person's devices, which may list thousands of friends. */
+/**
+ * The most bytes that one device may have in the shared map of the group of a person's devices, which may list
+ * thousands of friends.
+ */
 const MAX_OWN_BYTES: number = 2 * 2 ** 20;
 
 export class GroupMap {
@@ -55,7 +61,10 @@ export class GroupMap {
     return this.replica.values;
   }
 
-  /** Writes values that all members get. `null` deletes one. @returns `false` if it refuses the event */
+  /**
+   * Writes values that all members get. `null` deletes one.
+   * @returns `false` if the write is not possible. The current event is then refused
+   */
   put(values: Readonly<Record<string, unknown>>): boolean {
     const { our, protocol, members, restored, wrote } = this.#port;
     const outcome = this.#port.outcome();

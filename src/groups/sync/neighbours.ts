@@ -36,7 +36,7 @@ export interface NeighboursPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;
-  // These parts are made after this one, so its constructor must not read them.
+  // The following parts of the core are created after `Neighbours`, so its constructor must not read them.
   readonly keepers: Pick<GroupKeepers, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
   readonly membership: Pick<GroupMembers, 'isIn' | 'keyChanges'>;
   readonly forks: Pick<Forks, 'tipsOf' | 'compare'>;
@@ -47,9 +47,9 @@ export interface NeighboursPort {
 
 export class Neighbours {
   readonly sync: AntiEntropy;
-  /** Collects the messages for each neighbour until the event ends. */
+  /** Collects the anti-entropy messages for each neighbour until the event ends. */
   readonly packets: Packets;
-  /** The state that was last reported to the handle. */
+  /** The progress of anti-entropy, as last reported to the group's handle. */
   state: SyncState = { hasNeighbours: false, isCaughtUp: false, isDelivered: true };
   readonly #port: NeighboursPort;
   readonly #outsiders: NonMembers;
@@ -77,7 +77,8 @@ export class Neighbours {
   }
 
   /**
-   * For a device that is out: whether a member or a keeper has all that it sent. A member may also have shown that no
+   * Who has confirmed this device's departure: a `member` or a `keeper` that has all it sent, or else `undefined`, as
+   * while it is a member. If this device has signed no goodbye, catching up with a member suffices, which shows that no
    * grant waits for it.
    */
   get goodbye(): 'member' | 'keeper' | undefined {
@@ -109,20 +110,23 @@ export class Neighbours {
   received(from: PeerId, sealed: Uint8Array): void {
     const bytes = this.#port.ring.open('sync', sealed);
     if (bytes === undefined) return this.#port.event.refuse('forbidden');
-    // A packet of a future release may have no message that this one knows. That is no protocol violation.
+    // A packet of a future release may have no message that this release knows. That is no protocol violation.
     for (const message of syncMessagesOf(bytes)) this.#onMessage(from, message);
   }
 
   /**
-   * Reads a Receipt record: this device's line of a neighbour's version vector. It is not under the group key, so only
-   * members count.
+   * Reads an unsigned delivery receipt: this device's line of a neighbour's version vector. It is not encrypted with
+   * the group key, so it is accepted only from members.
    */
   receiveReceipt(from: PeerId, line: unknown): void {
     const { our, members } = this.#port;
     if (members.isIn(from)) this.#onMessage(from, { type: 'have', summaries: { log: { [our]: line } } });
   }
 
-  /** Requests messages that arrived before they could be read. @param isMissing true if a heartbeat showed a loss */
+  /**
+   * Requests the messages again that arrived before this device had their group key or knew their author.
+   * @param isMissing true if a heartbeat showed a loss
+   */
   catchUp(isMissing: boolean = false): void {
     const { event, broadcasts } = this.#port;
     if (isMissing || broadcasts.isBehind) this.sync.missed(['log'], event.nowMs);
@@ -147,7 +151,7 @@ export class Neighbours {
     this.#wereIn = undefined;
   }
 
-  /** Notifies the handle if the {@link state} has changed. */
+  /** Notifies the group's handle if the progress of anti-entropy, {@link state}, has changed. */
   report(): void {
     const { event, keepers } = this.#port;
     keepers.reviewIfDue();
@@ -162,7 +166,10 @@ export class Neighbours {
     event.notify({ type: 'sync', ...this.state });
   }
 
-  /** The last step of each event: notes what keepers have, and encrypts the packets. */
+  /**
+   * The last step of each event: notes whether a keeper has all data of this device, and encrypts the waiting
+   * anti-entropy packets.
+   */
   flush(): void {
     for (const update of this.#port.event.outcome.updates)
       if (update.type === 'keepers') this.#goodbye.keepers = update.keepers;
@@ -171,8 +178,9 @@ export class Neighbours {
 
   #onMessage(from: PeerId, message: SyncMessage): void {
     const { event, members, membership, forks, ephemeral, author } = this.#port;
-    // A `hello` has a status only for members. A newcomer does not know the members yet, so it accepts any. Others get
-    // this device's status in answer to their first heartbeat.
+    // A `hello` carries the user's status only between members. A newcomer does not know the members yet, so it accepts
+    // the status of any peer. Peers that were not known as members get this device's status in answer to their first
+    // heartbeat.
     if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
       this.#notify(from, 'hello', { status: message.status });
     if (message.type === 'give' && message.name === HEARTBEATS)
@@ -185,7 +193,10 @@ export class Neighbours {
     if (message.type === 'hello') forks.compare(message.tips);
   }
 
-  /** A neighbour's version vector is a receipt for the messages of all devices of this user. */
+  /**
+   * Reads a neighbour's summaries: they may confirm this device's goodbye, and the version vector is a delivery receipt
+   * for the messages of all devices of this user.
+   */
   #learned(from: PeerId, { [MEMBERSHIP_REPLICA]: roll, log: vector }: Readonly<Record<string, unknown>>): void {
     const { our, event, members, log } = this.#port;
     const wasPending = this.#goodbye.isPending;
@@ -195,7 +206,7 @@ export class Neighbours {
     if (data !== undefined) this.#notify(from, 'got', data);
   }
 
-  /** Passes a neighbour's unsigned claim to the handle, in the shape of an ephemeral message. */
+  /** Passes a neighbour's unsigned status or receipt to the handle, in the shape of an ephemeral message. */
   #notify(author: PeerId, kind: string, data: unknown): void {
     this.#port.event.notify({ type: 'now', message: { author, kind, number: 0, data } });
   }

@@ -1,6 +1,6 @@
 /**
- * Batches the sync messages of one event into packets, for each neighbour: an app that opens a thousand documents
- * requests them all at once.
+ * Batches the anti-entropy messages of one event into packets, for each neighbour: an app that opens a thousand
+ * documents requests them all at once.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
@@ -9,7 +9,7 @@ import type { SyncMessage } from './anti-entropy.ts';
 import { packetOf } from '../messages/wire.ts';
 
 export interface PacketsPort {
-  /** Whether the neighbour speaks sync version 1, which reads one message at a time. */
+  /** Whether the neighbour speaks version 1 of anti-entropy, which cannot read packets of several messages. */
   isLegacy(peer: PeerId): boolean;
   /** Encrypts and sends a packet. @param hasDelta if true, call {@link Packets.delivered} once it has arrived */
   send(to: PeerId, content: Uint8Array, hasDelta: boolean): boolean;

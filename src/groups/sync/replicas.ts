@@ -14,7 +14,7 @@ import { listOf } from '../messages/wire.ts';
 
 /** The most statements merged from one delta: more than 256 devices need. Each costs a signature check. */
 const MAX_STATEMENTS = 2_048;
-/** The largest delta. It has to hold a message of 1 MiB, or the statements of all members. */
+/** The most bytes in one encoded delta. A delta has to hold a message of 1 MiB, or the statements of all members. */
 const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
 
 /**
@@ -30,7 +30,8 @@ export function membershipReplicas(
   const replica = (isExtended: boolean): SetReplica => {
     return {
       isSet: true,
-      // An empty `more` has no summary, so that the hash of all summaries can equal that of release 8aa7245.
+      // An empty `more` has no summary, so that the hash in `hello` can equal that of a node of release 8aa7245, which
+      // lacks this replica.
       summary: () => {
         const ours = members.signed(isExtended);
         return isExtended && ours.size === 0 ? undefined : [...ours.keys()];
@@ -39,7 +40,8 @@ export function membershipReplicas(
       missing: (theirs, maxBytes) => {
         const isWanted = wantedBy(theirs);
         const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
-        // `roll` is never cut, since a grant counts only together with the grants above it.
+        // A delta of `roll` is never truncated, since a grant counts only together with those of its signer, back to
+        // the group's creator.
         return packed(isExtended ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
@@ -113,8 +115,8 @@ function withAuthors(list: readonly Uint8Array[]): readonly Uint8Array[] {
 }
 
 /**
- * Makes a test for the ids that a member needs. Its summary is a list of those that it has, or a record of those it
- * wants.
+ * Makes a test for the ids that a member needs. The member's summary is either a list of the ids that it has, or a
+ * record whose fields are the ids that it wants.
  */
 export function wantedBy(theirs: unknown): (id: string) => boolean {
   if (isRecord(theirs)) return (id) => Object.hasOwn(theirs, id);

@@ -4,7 +4,7 @@ import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
 import type { GroupMembers } from '../membership/group-members.ts';
 import type { Replica, AntiEntropy } from './anti-entropy.ts';
 
-/** The prefix that keeps the app's names apart from the group's own replicas. */
+/** The prefix that keeps the names of the app's replicas apart from those of the group's built-in ones. */
 export const SHARED = 'shared/';
 
 export interface SharedDataPort {
@@ -53,7 +53,10 @@ export class SharedData {
     if (name !== undefined) keepers.run((keeperSync) => keeperSync.changed(SHARED + name));
   }
 
-  /** An ephemeral message whose kind names a replica carries a change of it, which keepers do not get that way. */
+  /**
+   * Call it for each ephemeral message sent. If its kind is the name of a replica, it carries a change of that replica.
+   * Keepers get no ephemeral messages, so this schedules an upload.
+   */
   sentEphemeral(kind: string): void {
     if (this.names.has(SHARED + kind)) this.#port.keepers.run((keeperSync) => keeperSync.changed(SHARED + kind));
   }

@@ -1,6 +1,6 @@
 /**
- * A small replicated map: a last-writer-wins CRDT, in which the highest count of a key wins (docs/protocol/map.md).
- * Sans-I/O.
+ * A small replicated map: a last-writer-wins CRDT, in which the entry with the highest logical clock (`count`) wins for
+ * each key (docs/protocol/map.md). Sans-I/O.
  *
  * Each device signs and numbers its entries, which form its row. The last entry of a row commits to the others by a
  * hash. So one signature proves them all, and a receiver notices if some are missing. Entries count as long as their
@@ -18,8 +18,8 @@ export interface MapEntry {
   readonly id: string;
   readonly by: PeerId;
   /**
-   * The author, and the time of its last restore from a backup. A restored device may lack entries, so it starts a new
-   * row.
+   * The name of the entry's row, the sequence of one device's writes: the author, and the time of its last restore from
+   * a backup. A restored device may lack entries, so it starts a new row.
    */
   readonly row: string;
   readonly key: string;
@@ -29,7 +29,10 @@ export interface MapEntry {
   readonly count: number;
   /** The entry's sequence number in its row. */
   readonly number: number;
-  /** The hash of the ids of the row's other entries. Of several that were written together, only the last has it. */
+  /**
+   * The hash of the ids of the row's other entries. Of several entries that were written together, only the last has
+   * this hash.
+   */
   readonly others: unknown;
   readonly signed: Uint8Array;
 }
@@ -46,13 +49,16 @@ export interface MapPort {
   changed(added: readonly MapEntry[], dropped: readonly MapEntry[]): void;
 }
 
-/** The cap on counts, so that no device can make its value win for ever. At equal counts, the lower author id wins. */
+/**
+ * The cap on a key's logical clock, `count`, so that no device can make its value win for ever. At equal counts, the
+ * lower author id wins.
+ */
 const MAX_COUNT: number = 2 ** 40;
 
 export class SharedMap implements Replica {
   readonly #port: MapPort;
   readonly #maxBytes: number;
-  /** All entries, by row and key. */
+  /** The map's entries, by row (one device's sequence of writes) and then by key. */
   readonly #written = new Map<string, ReadonlyMap<string, MapEntry>>();
   /** The version vector: for each row, the number up to which this device has every entry. */
   readonly #known = new Map<string, number>();
@@ -69,14 +75,16 @@ export class SharedMap implements Replica {
     for (const [row, entries] of inRows(saved)) this.#store(row, new Map(entries.map((entry) => [entry.key, entry])));
   }
 
-  /** The winning values by key, without deleted ones. It is the same object until something changes. */
+  /** The map's current values by key, without deleted ones. It is the same object until something changes. */
   get values(): ReadonlyMap<string, unknown> {
     const found = (): ReadonlyMap<string, unknown> =>
       new Map([...this.#newest].flatMap(([key, { value }]) => (value === null ? [] : [[key, value]])));
     return (this.#values ??= found());
   }
 
-  /** The winning values that the given device wrote. They disappear when it is removed. */
+  /**
+   * The map's current values that the given device wrote. They disappear when that device is removed from the group.
+   */
   valuesBy(device: PeerId): Readonly<Record<string, unknown>> {
     return Object.fromEntries(
       [...this.#newest].flatMap(([key, { by, value }]) => (by === device ? [[key, value]] : [])),
@@ -112,7 +120,7 @@ export class SharedMap implements Replica {
     return true;
   }
 
-  /** Drops the rows of devices that are no longer members. Call it when the members have changed. */
+  /** Drops the map entries of devices that are no longer members. Call it when the members have changed. */
   recount(): void {
     const dropped = [...this.#written].flatMap(([row, entries]) => {
       if (this.#port.mayWrite(authorIn(row))) return [];
@@ -135,7 +143,10 @@ export class SharedMap implements Replica {
     return isRecord(theirs) && Object.entries(theirs).some(isNew);
   }
 
-  /** A delta has all new entries of a row or none, so that the row's last entry proves the others. */
+  /**
+   * The delta for a member with this version vector. It has all new entries of a row (one device's writes) or none, so
+   * that the row's last entry proves the others.
+   */
   missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const known = isRecord(theirs) ? theirs : {};
     const list: Uint8Array[] = [];
@@ -165,8 +176,8 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    // Only the signature of the entry that commits to the others proves them, and two entries may claim the last
-    // number.
+    // One signature check suffices if the row's last entry commits to all others by their hash. That very entry is
+    // checked, since two entries may claim the last number. Otherwise each entry is checked.
     const all = after(added);
     const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));

@@ -5,7 +5,7 @@
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { utf8Length } from '../../marks/names.ts';
 
-/** The size of one part of a delta or a summary, in bytes: with its framing it fits a payload of 64 KiB. */
+/** The most bytes of a delta or a summary that one message carries: with its framing it fits a payload of 64 KiB. */
 export const PART_BYTES: number = 48 * 1024;
 /** The most bytes retained of one summary of one neighbour. The version vector of a full group takes half. */
 const MAX_SUMMARY_BYTES: number = 256 * 1024;
@@ -16,7 +16,10 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !isBytes(value);
 }
 
-/** Applies the changed fields of a `have` to the summary known so far. A record in `given` may be mutated. */
+/**
+ * Applies the changed fields that a `have` message carries to the summary known so far. A record in `given` may be
+ * mutated.
+ */
 export function merged(given: unknown, changes: unknown): unknown {
   // A set's first summary is a list of all ids, and each later one a record of the new ids.
   const before = isRecord(changes) ? asRecord(given) : given;
@@ -67,7 +70,10 @@ function cut(summary: unknown): readonly unknown[] {
   });
 }
 
-/** Truncates a list that does not fit a `want`. The delta then repeats some ids that this device has. */
+/**
+ * Truncates a list that does not fit a `want`. The neighbour then also sends the elements whose ids were cut off,
+ * although this device has them.
+ */
 export function short(summary: unknown): unknown {
   if (summary === undefined) return null;
   return Array.isArray(summary) && sizeOf(summary) > PART_BYTES ? cut(summary)[0] : summary;
