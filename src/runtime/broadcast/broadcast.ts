@@ -29,7 +29,7 @@ export interface BroadcastPort {
   readonly peers: RemoteAgents;
   /** The hashed name of the topic on the wire. */
   readonly wireName: string;
-  /** Whether the user and that peer are pals, in one direction at least. */
+  /** Whether the user added the peer as a pal, or the peer added the user. */
   isPal(peer: PeerId): boolean;
   pals(): Iterable<PeerId>;
   /**
@@ -37,11 +37,14 @@ export interface BroadcastPort {
    * @returns a function that leaves the overlay
    */
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
-  /** See {@link Broadcast.seek}. */
+  /** Tells the topic's overlay that a connected peer can serve as its contact. See {@link Broadcast.seek}. */
   seek(peer: PeerId): void;
   /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
   scheduleTurn(): void;
-  /** `isFollowed` says whether anybody reads per-message reports. Without an app, they are always made. */
+  /**
+   * The app's handle on this broadcast. While `isFollowed` is false, nobody reads the reports about single messages, so
+   * none are made. Without a handle, the reports are always made.
+   */
   readonly app: { readonly isFollowed: boolean } | undefined;
   report(report: Report): void;
 }
@@ -52,7 +55,7 @@ export interface BroadcastMessage {
   readonly payload: Uint8Array;
 }
 
-/** The callbacks of a broadcast's owner. They must not throw. */
+/** The callbacks of the code that opened a broadcast, such as a group. They must not throw. */
 export interface BroadcastEvents {
   /** A neighbour subscribed to this node. `neighbourDown` follows when its subscription ends. */
   neighbourUp(peer: PeerId): void;
@@ -67,7 +70,10 @@ export interface BroadcastEvents {
    * @returns for each message, whether it may be forwarded
    */
   receivedAll?(all: readonly BroadcastMessage[], from: PeerId): readonly boolean[];
-  /** Pre-verifies the signatures of a frame's messages, where WebCrypto is faster. Must change no state. */
+  /**
+   * Pre-verifies the signatures of a frame's messages, on platforms where asynchronous WebCrypto is faster than
+   * synchronous verification. Must change no state.
+   */
   preverify?(all: readonly BroadcastMessage[], from: PeerId): Promise<unknown>;
   /** Receives the content of a neighbour's {@link Broadcast.sendReceipt}, valid only until the call returns. */
   receivedReceipt?(from: PeerId, content: Uint8Array): void;
@@ -112,7 +118,7 @@ export class Broadcast {
     });
   }
 
-  /** Joins the overlay and subscribes to pals. Call it once incoming watches are routed to this broadcast. */
+  /** Joins the overlay and subscribes to pals. Call this method after incoming watches are routed to this broadcast. */
   start(): void {
     const { peers, wireName, join, pals } = this.#port;
     this.#leave = join((type, peer) => {
@@ -124,7 +130,7 @@ export class Broadcast {
     peers.reconsider(wireName);
   }
 
-  /** The peers that subscribe to this node. */
+  /** The peers that subscribe to this broadcast at this node. */
   get neighbours(): readonly PeerId[] {
     return [...this.#subscribers.keys()];
   }
@@ -170,7 +176,7 @@ export class Broadcast {
     return this.#flooder.sendReceipt(to, content, this.#port.clock.now());
   }
 
-  /** Makes pending receipts leave at the end of this turn or the next. */
+  /** Sends the queued receipts at the end of this turn or the next, without waiting for a frame to piggyback on. */
   hurryReceipts(): void {
     this.#flooder.hurryReceipts();
     this.#port.scheduleTurn();
@@ -185,9 +191,9 @@ export class Broadcast {
     for (const listener of [...this.#subscribers.values()]) listener.end('stopped');
   }
 
-  // Called by the host.
+  // The methods below are called by the agent runtime (`host.ts`), not by the code that opened the broadcast.
 
-  /** Handles a peer's watch. Only the path of rumors exists; any other is refused. */
+  /** Handles a peer's watch. A broadcast has only one path to watch, `RUMORS_PATH`, and refuses any other. */
   watched(listener: RemoteSubscriber, answer: (refused?: string) => void): void {
     const { peer, path } = listener;
     if (path !== RUMORS_PATH) return answer('forbidden');
@@ -211,7 +217,8 @@ export class Broadcast {
       if (!this.#isClosed) this.#events.neighbourDown(peer);
     });
     this.#events.neighbourUp(peer);
-    // If the peer kicked this node because it stopped, its watch shows that it runs the topic again.
+    // A peer that closes the topic kicks its subscribers. Its new watch shows that it has opened the topic again, so
+    // resubscribe without waiting for the retry timer.
     if (this.#kicked.has(peer)) this.#subscribeTo(peer);
   }
 
@@ -245,7 +252,7 @@ export class Broadcast {
 
   #subscribeTo(peer: PeerId): void {
     const { peers, wireName, clock } = this.#port;
-    // After a kick, `end` cancels the retry timer.
+    // For a peer that ended this node's subscription, `#subscriptions` holds a retry timer, which `end` cancels.
     if (this.#kicked.delete(peer)) this.#subscriptions.get(peer)?.end();
     const watch = peers.watch(peer, wireName, RUMORS_PATH, {
       acked: (refused) => {
@@ -275,7 +282,7 @@ export class Broadcast {
     this.#port.scheduleTurn();
   }
 
-  /** @throws RangeError for a frame that no honest peer sends */
+  /** @throws RangeError for a frame that violates the wire protocol */
   #receiveFrame(peer: PeerId, frame: Uint8Array): void {
     if (this.#events.preverify === undefined || primitives().ed25519Preverify === undefined)
       return this.#deliver(peer, frame);
@@ -287,7 +294,7 @@ export class Broadcast {
     this.#verifying.add(copy.length, preverify, () => this.#deliver(peer, copy));
   }
 
-  /** @throws RangeError for a malformed frame, so that it ends the link before the frame is queued */
+  /** @throws RangeError for a malformed frame, so that the link is closed before the frame is queued */
   #rumorsIn(frame: Uint8Array): readonly BroadcastMessage[] {
     const rumors: BroadcastMessage[] = [];
     const reader = new RumorFrameReader();
@@ -305,7 +312,7 @@ export class Broadcast {
     this.#flooder.receive(peer, frame, this.#port.clock.now());
   }
 
-  /** See `FlooderPort.read`. */
+  /** Implements `FlooderPort.read`: validates and delivers a new message, and returns whether to forward it. */
   #read(half: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined {
     const read = this.#parse(half, body, from);
     return read && this.#events.received(read.mark, read.payload, from) && this.#count(read, from, hops);

@@ -1,6 +1,7 @@
 /**
- * The durable key-value state of a broadcast's owner, such as a group. Changes are visible at once, and their callbacks
- * run in order once they are on disk. The disk layout is that of an agent with the same name. I/O adapter.
+ * The durable key-value state of the code that opened a broadcast, such as a group. Changes are visible at once, and
+ * their callbacks run in order once they are on disk. The disk layout is that of an agent with the same name. I/O
+ * adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -16,7 +17,7 @@ export interface DurableValuesPort {
   scheduleTurn(): void;
 }
 
-/** Notifications after a failed write. */
+/** Tells the user of the values, such as a group, how recovery from a failed write to the journal ended. */
 export interface DurableValuesEvents {
   /** The values were reloaded from disk, so uncommitted changes are gone. */
   reloaded(cause: Error): void;
@@ -26,18 +27,18 @@ export interface DurableValuesEvents {
 
 type Done = (error?: Error) => void;
 
-/** How long to wait after a failure of the disk, in ms (our choice). */
+/** The delay before a failed read or write of the disk is retried, in ms (our choice). */
 const RETRY_MS = 1_000;
 
 export class DurableValues {
   readonly #name: string;
   readonly #port: DurableValuesPort;
-  /** The owner must set this before the first {@link commit}. */
+  /** The callbacks for recovery from a failed write. Set them before the first {@link commit}. */
   events!: DurableValuesEvents;
   #view: SavedView;
   /** For each write in progress, in order: the callbacks that wait for it. */
   readonly #pendingCommits: Done[][] = [];
-  /** The number of commands in the writes in progress. */
+  /** The sum of the `count` of all commits that wait for the disk. `limits.maxQueuedEvents` bounds it. */
   #queued = 0;
   /** True from a failed write until the values have been reloaded. */
   #isReloading = false;
@@ -67,7 +68,8 @@ export class DurableValues {
 
   /**
    * Admission control: call it before each {@link commit}.
-   * @param count the commands that share the commit. Each counts against `limits.maxQueuedEvents`
+   * @param count the number of the caller's operations that share the commit. Each counts against
+   *   `limits.maxQueuedEvents`
    * @throws HearsayError `HEARSAY_OVERLOADED` if too much waits for the disk, `HEARSAY_CLOSED`
    */
   expectRoom(count: number = 1): void {
@@ -80,7 +82,7 @@ export class DurableValues {
   /**
    * Saves the changes atomically. Callbacks run in the order of the calls, and an error means that none of the changes
    * is on disk.
-   * @param count as for {@link expectRoom}
+   * @param count the number of the caller's operations that share the commit, as given to {@link expectRoom}
    * @param isErasure values overwritten or deleted so far must be purged from the files on disk
    * @throws HearsayError `HEARSAY_TOO_LARGE` beyond `limits.maxSavedBytes`. Then nothing has changed
    */

@@ -70,16 +70,19 @@ export interface ReceivedRecord {
 }
 
 interface Message {
-  /** The encoded message. `undefined` if it is not forwarded, or has been evicted. */
+  /** The encoded message. `undefined` if the message is not forwarded, or its bytes were evicted from memory. */
   record: Uint8Array | undefined;
   /** The hops left at the peers that receive the message from this node; -1 if it is not forwarded. */
   readonly hops: number;
   readonly isOurs: boolean;
-  /** The neighbour that pushed the message without an offer, which only its author does. */
+  /** The message's author, if it is a neighbour: only an author sends a message without offering it first. */
   readonly author: PeerId | undefined;
-  /** The peers that have the message, or were offered it. */
+  /** The peers that have the message or were offered it, and so need no further Offer. */
   readonly at: Set<PeerId>;
-  /** Only for this node's own messages: the neighbours whose prompt Receipts named the message. */
+  /**
+   * Only for this node's own messages: the neighbours that confirmed the message with a Receipt flagged `PROMPT`. Once
+   * all have, this node sends a Delivered record.
+   */
   confirmed?: Set<PeerId>;
 }
 
@@ -102,17 +105,20 @@ class Neighbour {
   isStalled = false;
   /** Messages waiting to be sent or offered to the peer, in order. */
   queue: Message[] = [];
-  /** The neighbouring authors to which this peer has its own link, judging by the hops of its offers. */
+  /**
+   * The authors among this node's neighbours to which this peer has its own link, judging by the hop counts of its
+   * Offers. The peer probably gets their messages directly, so Offers of those messages to it are delayed.
+   */
   readonly linkedAuthors = new Set<PeerId>();
-  /** The deadline of the lazy offers in {@link queue}. */
+  /** The time by which the delayed Offers in {@link queue} must be sent. */
   queueDueMs: number = Infinity;
   /** This node sent the peer an Ack with {@link NO_ACKS} on its current subscription. */
   knowsNoAcks = false;
   /** The peer's last Ack had {@link NO_ACKS}. Once `knowsNoAcks` is also set, this node stops acknowledging. */
   needsNoAcks = false;
-  /** The peer's last Ack had {@link READS_RECEIPTS}. */
+  /** The peer understands Receipt and Delivered records: its last Ack had the flag {@link READS_RECEIPTS}. */
   readsReceipts = false;
-  /** The id of the last new message that came from the peer. */
+  /** The id of the last new message that came from the peer. The next Receipt for the peer names this id. */
   lastId: string = NO_ID;
   /** The pending Receipt and Delivered records for the peer, by kind. `recordsDueMs` is their deadline. */
   readonly records = new Map<number, { readonly flags: number; readonly body: Uint8Array }>();
@@ -131,17 +137,24 @@ class Neighbour {
 /** Message ids retained for deduplication (our choice). */
 const MAX_MESSAGES = 8_192;
 /**
- * Records retained to answer Wants and to refill a stalled link: the newest 256, and up to {@link MAX_QUEUED} while
- * they fit into 1 MiB together, so that a burst of small messages survives forwarding (our choice).
+ * Encoded messages retained to answer Wants, and to send once a full link has room again: the newest 256, and up to
+ * {@link MAX_QUEUED} while they fit into 1 MiB together, so that a burst of small messages survives forwarding (our
+ * choice).
  */
 const MAX_RECORDS = 256;
 const MAX_RECORD_BYTES: number = 1_024 * 1_024;
 /** The most messages queued for one peer. A slower peer misses the oldest (our choice). */
 const MAX_QUEUED = 2_048;
-/** The delay of lazy offers, and how many may wait for one peer: fewer than `MAX_RECORDS` (our choice). */
+/**
+ * How long an Offer is delayed when the peer probably gets the message from its author. `MAX_LAZY` is how many such
+ * Offers may wait for one peer: fewer than `MAX_RECORDS`, so that their messages are still in memory (our choice).
+ */
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
-/** How long a Receipt waits for another frame (our choice: half as long as the offers that it can cancel). */
+/**
+ * The longest that a Receipt waits for a frame to piggyback on (our choice: half of `LAZY_MS`, the delay of the Offers
+ * that it can cancel).
+ */
 export const RECEIPT_MS = 500;
 /** Flag in the hops byte of an Ack: its sender needs no Acks. The durable exchange needs them, and ignores the byte. */
 const NO_ACKS = 1;
@@ -158,10 +171,12 @@ export class Flooder {
   readonly #messages = new Map<string, Message>();
   readonly #wanted = new Map<string, Wanted>();
   readonly #neighbours = new Map<PeerId, Neighbour>();
-  /** The messages that still have their record, oldest first. */
+  /** The messages whose encoded bytes (`Message.record`) are still in memory, oldest first. */
   readonly #recent: Message[] = [];
   #recentBytes = 0;
-  /** Memory for received records. A slab suits them, because they are evicted in arrival order. */
+  /**
+   * Memory for the bytes of received messages. A slab allocator suits them, since they are evicted in arrival order.
+   */
   readonly #slab = new Slab();
   #lastReceiptMs = -Infinity;
 
@@ -217,7 +232,7 @@ export class Flooder {
 
   /**
    * Queues a Receipt for a neighbour, replacing any pending one.
-   * @param content up to a few KB
+   * @param content the Receipt's payload, which the flooder does not interpret: at most a few KB
    * @returns `false` if the neighbour does not read Receipts
    */
   sendReceipt(to: PeerId, content: Uint8Array, nowMs: number): boolean {
@@ -230,14 +245,14 @@ export class Flooder {
     return true;
   }
 
-  /** Makes pending Receipts leave with the next {@link serve}. */
+  /** Makes the next {@link serve} send the queued Receipts, without waiting for a frame to piggyback on. */
   hurryReceipts(): void {
     for (const neighbour of this.#neighbours.values()) neighbour.recordsDueMs = 0;
   }
 
   /**
    * Processes a frame from a peer that this node subscribes to.
-   * @throws RangeError for a frame that no honest peer sends
+   * @throws RangeError for a frame that violates the wire protocol
    */
   receive(from: PeerId, frame: Uint8Array, nowMs: number): void {
     const neighbour = this.#neighbours.get(from);
@@ -269,7 +284,7 @@ export class Flooder {
 
   /**
    * Processes a subscriber's frame of Acks and Wants.
-   * @throws RangeError for a frame that no honest peer sends
+   * @throws RangeError for a frame that violates the wire protocol
    */
   receiveReply(from: PeerId, frame: Uint8Array): void {
     const neighbour = this.#neighbours.get(from);
@@ -282,7 +297,8 @@ export class Flooder {
       if (neighbour === undefined || neighbour.asked.length >= MAX_QUEUED)
         throw new RangeError('wants more than it was offered');
       neighbour.asked.push(reader.id);
-      // The peer missed a message of that author, so their link may be down.
+      // The peer did not get this message from its author, so its link to the author may be down. Stop delaying Offers
+      // of that author's messages to the peer.
       const { author } = this.#messages.get(readHex(reader.bytes, reader.idAt, HALF_ID_BYTES)) ?? {};
       if (author !== undefined) neighbour.linkedAuthors.delete(author);
     }
@@ -307,7 +323,7 @@ export class Flooder {
         this.#reply(peer, neighbour, nowMs);
       dueMs = Math.min(dueMs, neighbour.ackDueMs);
     }
-    // Evict after sending, or the first messages of a burst would never leave.
+    // Evict messages from memory only after sending, or the first messages of a burst would never be sent.
     while (this.#recent.length > MAX_RECORDS && this.#recentBytes > MAX_RECORD_BYTES) this.#evictRecord();
     return Math.max(0, dueMs - nowMs);
   }
@@ -318,7 +334,10 @@ export class Flooder {
     return queue.some(({ author }) => author === undefined || !linkedAuthors.has(author));
   }
 
-  /** An offer with the same hops as this node's shows that the peer also got the message straight from its author. */
+  /**
+   * Learns that a neighbour has its own link to a message's author. If the neighbour offers the message with the hop
+   * count that this node would offer, it also got the message straight from the author.
+   */
   #learnRoute(neighbour: Neighbour, { author, hops }: Message, offeredHops: number): void {
     if (author !== undefined && offeredHops === hops && this.#neighbours.get(author)?.isSubscribedTo === true)
       neighbour.linkedAuthors.add(author);
@@ -374,7 +393,7 @@ export class Flooder {
     if (!isSubscriber && !isSubscribedTo) this.#neighbours.delete(peer);
   }
 
-  /** The peer that was asked no longer has the message, so the next peer is asked at once. */
+  /** Handles the reply to a Want that the peer no longer has the message: the next offering peer is asked at once. */
   #gone(id: string): void {
     const wanted = this.#wanted.get(id);
     if (wanted !== undefined) wanted.untilMs = 0;

@@ -12,9 +12,12 @@ export const RECEIPT = 6;
 export const DELIVERED = 7;
 /** Flag of an Ack: its sender understands Receipt and Delivered records. */
 export const READS_RECEIPTS = 2;
-/** Flag of a Receipt: it was sent at once, because the topic was quiet. Only such Receipts trigger a Delivered. */
+/**
+ * Flag of a Receipt: it was sent without delay, because its sender had sent no other Receipt for a second. Only
+ * Receipts with this flag trigger a Delivered record.
+ */
 export const PROMPT = 1;
-/** The most peers in one Delivered record: as many as send receipts in a group. */
+/** The most peers in one Delivered record: only groups of up to this many devices use receipts. */
 export const MAX_DELIVERED = 16;
 const PEER_BYTES = 32;
 

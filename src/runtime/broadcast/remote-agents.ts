@@ -7,7 +7,10 @@ export interface RemoteAgents {
   watch(peer: PeerId, topic: string, path: string, watcher: Watcher): RemoteWatch;
   /** Closes the link to a peer that exhausts a shared resource. */
   disconnect(peer: PeerId, reason: string): void;
-  /** Calls `Host.watched` again for refused watches. `paths` and `peer` narrow the selection; the default is all. */
+  /**
+   * Calls `Host.watched` again for peers' watches that this node refused, since it may accept them now. `paths` and
+   * `peer` narrow the selection; the default is all.
+   */
   reconsider(topic: string, paths?: readonly string[], peer?: PeerId): void;
   /** Sends a poke to a peer, and calls `answer` exactly once. */
   poke(
@@ -28,7 +31,7 @@ export interface Watcher {
   fact(mark: string, payload: Uint8Array): void;
   /**
    * Receives a frame of rumors.
-   * @throws RangeError for a frame that no honest peer sends
+   * @throws RangeError for a frame that violates the wire protocol
    */
   rumors(frame: Uint8Array): void;
   /** The link went down. The peer acknowledges the watch again on the next link. */
@@ -58,7 +61,7 @@ export interface RemoteSubscriber {
   receipts: (frame: Uint8Array) => void;
   /** Called when a full link has room again. */
   onDrained: () => void;
-  /** Ends the subscription. With a reason, the peer receives a kick. */
+  /** Ends the subscription. With `kickReason`, the peer is told why, in a kick message. */
   end(kickReason?: string): void;
   /** Calls back when the subscription ends, or at once if it has already ended. */
   onEnd(ending: () => void): void;

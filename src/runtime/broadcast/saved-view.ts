@@ -17,7 +17,8 @@ export class SavedView implements ReadonlyMap<string, unknown> {
 
   /**
    * @param saved the view takes ownership of this map
-   * @param maxBytes the quota for all keys and values. Reserved keys do not count, because wrappers bound their own
+   * @param maxBytes the quota for all keys and values. Keys with the prefix `RESERVED` do not count: they belong to
+   *   wrappers such as `withGossip`, which enforce their own bounds
    */
   constructor(saved: ReadonlyMap<string, Uint8Array>, maxBytes: number) {
     this.#bytes = saved as Map<string, Uint8Array>;
@@ -29,7 +30,7 @@ export class SavedView implements ReadonlyMap<string, unknown> {
     return this.#bytes.size;
   }
 
-  /** The whole state as a list of changes, from which {@link apply} rebuilds it. */
+  /** All saved keys and values as a list of changes, from which {@link apply} rebuilds the view. */
   get changes(): readonly ValueChange[] {
     return [...this.#bytes].map(([key, value]) => ({ key, value }));
   }

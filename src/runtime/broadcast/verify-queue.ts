@@ -4,7 +4,10 @@
  * adapter.
  */
 
-/** Past either bound the queue is flushed. Synchronous verification then applies backpressure (our choice). */
+/**
+ * With more than `MAX_FRAMES` frames or `MAX_BYTES` bytes queued, all frames are delivered at once (our choice). Their
+ * signatures are then verified synchronously, which applies backpressure.
+ */
 const MAX_FRAMES = 64;
 const MAX_BYTES: number = 1_024 * 1_024;
 
@@ -36,7 +39,7 @@ export class VerifyQueue {
     else verified.then(ready, ready);
   }
 
-  /** Delivers all frames now. */
+  /** Delivers all queued frames now, in order, without waiting for their pre-verification. */
   flush(): void {
     while (this.#waiting.length > 0) this.#deliverNext();
   }

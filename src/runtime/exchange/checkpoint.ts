@@ -1,6 +1,6 @@
 /**
- * A checkpoint of the rumor table, as in the recovery of a write-ahead log: a start takes the table from the newest
- * one, and replays only the entries after it.
+ * A checkpoint of the rumor table, as in the recovery of a write-ahead log: a starting node loads the table from the
+ * newest checkpoint, and replays only the journal entries after it.
  *
  * It holds the table's arrays in their in-memory layout, so loading it visits no rumor. It holds no bodies, and only
  * repeats information of the entries before it. Any reader may skip it and replay those entries instead.
@@ -8,23 +8,29 @@
  *     0  9 × f64  see {@link encodeCheckpoint}
  *    72  the arrays, in the order of {@link ARRAYS}
  *
- * Numbers have the byte order of the machine. Another machine finds no capacity that fits, and skips the checkpoint.
- * Sans-I/O.
+ * Numbers have the byte order of the machine. A machine with the other byte order reads a capacity that does not match
+ * the checkpoint's size, and skips the checkpoint. Sans-I/O.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { TableImage } from './rumor-table.ts';
 
 export interface Checkpoint {
   readonly table: TableImage;
-  /** The newest rumor from a time when the topic was not public: `RumorLog.privateTo`. */
+  /** The number of the newest rumor that arrived while the topic was not open to everybody: `RumorLog.privateTo`. */
   readonly privateTo: number;
-  /** An upper bound on the `source` of all rumors, except for `FRIEND` and `STRANGER`. */
+  /**
+   * An upper bound on the values of `RumorTable.source`, which name each rumor's sender, apart from the anonymous
+   * values `FRIEND` and `STRANGER`.
+   */
   readonly columns: number;
-  /** The total size of all parts before the checkpoint. If the journal has less, it has dropped or lost some. */
+  /**
+   * The bytes that this topic had written to the journal before the checkpoint. If recovery finds fewer, the journal
+   * was truncated or damaged, and the table names rumors that are gone.
+   */
   readonly offset: number;
 }
 
-/** The location of one part of the log in the journal, in bytes. */
+/** The byte range in the journal of one part: the entries that a topic wrote in one turn. */
 export interface Span {
   readonly position: number;
   readonly length: number;

@@ -5,7 +5,7 @@
  * Each turn of the event loop has the same order:
  *
  * 1. `receive` and `receiveReply` process the incoming frames, without copying.
- * 2. `record` returns the turn's part of the journal. Nothing is sent before that part is on disk.
+ * 2. `record` returns the turn's journal entries, in buffers called parts. Nothing is sent before they are on disk.
  * 3. `serve` sends to each peer, then hands new rumors to the app, so forwarding never waits for a handler.
  *
  * Each peer and the app read the same numbered log, each at its own cursor. One loop in rumor-sender.ts forwards new
@@ -48,14 +48,14 @@ import {
 export interface RelayTerms {
   /** The delay before the rumor may leave this node: 0 for none, `Infinity` for never. */
   readonly delayMs: number;
-  /** The minimum reach of the rumor at this node, whatever hops it arrived with. Usually 0. */
+  /** The minimum number of hops that the rumor has left at this node, however few it arrived with. Usually 0. */
   readonly leastReach: number;
 }
 
 /** The callbacks of the exchange. All calls are synchronous, and frames are valid only until the call returns. */
 export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
   /**
-   * Whether the seen-set has a rumor that the log no longer has.
+   * Whether the seen-set has a rumor's id. It detects duplicates of rumors that the topic's log has evicted.
    * @param idAt the offset of the id in `bytes`
    */
   remembers(bytes: Uint8Array, idAt: number): boolean;
@@ -82,35 +82,40 @@ export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
    * @returns `false` if the app finishes asynchronously. Then call {@link Exchange.handled} once it is done
    */
   deliver(rumor: Rumor, number: number, reach: number, from: Peer | undefined): boolean;
-  /** Reads a record from the journal. Answer with {@link Exchange.loaded}, at once or later. */
+  /**
+   * Reads an encoded rumor that is not cached in RAM from the journal. Answer with {@link Exchange.loaded}, at once or
+   * later.
+   */
   load(number: number, position: number, bytes: number): void;
   /** This node missed `count` rumors of the peer, and the peer no longer has them. */
   missed(from: Peer, count: number): void;
-  /** The log evicted a rumor before the app had received it. */
+  /** The topic's bounded log evicted a rumor before the app had received it. */
   lagged(): void;
-  /** The peer has too many open offers. The callee must close its link. */
+  /** The peer has offered too many rumors that have not arrived yet. The callee must close the link to the peer. */
   tooManyOffers(from: Peer): void;
 }
 
 export interface ExchangeConfig extends LogConfig, SenderConfig {
   /**
    * Backpressure: while more rumors than this wait for the app, none is acknowledged, so each peer stops when its
-   * window is full. Without it forwarding never waits, and an app that falls behind by `maxRumors` loses the oldest.
+   * window is full. Without this option, forwarding never waits, and an app that falls behind by `maxRumors` loses the
+   * oldest.
    */
   readonly maxUnhanded?: number;
 }
 
 /**
- * Longer reaches are announced in batches, because each announcement makes all peers scan the log again. Only those of
- * the newest `MAX_EXTENDED` rumors are announced.
+ * When a duplicate gives a rumor more hops, the rumor is offered to peers again after this delay. The delay batches
+ * such Offers, because each batch rescans the topic's log for every peer. Only the newest `MAX_EXTENDED` rumors are
+ * offered again.
  */
 const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
-/** A discreet node forgets which peers sent it a rumor after one to two times this interval. */
+/** With `Exchange.isDiscreet` set, a node forgets which peers sent it a rumor after one to two times this interval. */
 const DISCREET_MS = 120_000;
 /**
- * The most known peers (our choice: four times the links of a node). Beyond it, the pal that has been offline longest
- * is forgotten, and loses its durable subscription.
+ * The most known peers (our choice: four times the most links of a node). Beyond this number, the pal that has been
+ * offline longest is forgotten, and rumors are no longer retained for that pal.
  */
 const MAX_PEERS = 1_024;
 
@@ -119,11 +124,11 @@ const reader = new RumorFrameReader();
 const writer = new RumorFrameWriter();
 
 export class Exchange<Rumor extends RelayTerms> {
-  /** The upper bound on the reach of received rumors, 0 to 14. */
+  /** The most hops that a received rumor may have left at this node, 0 to 14. A higher hop count is lowered to this. */
   maxRelayHops = 14;
   /** While true, no rumor is sent to any peer. */
   isSilent = false;
-  /** While true, the disk does not record which peer sent a rumor, and RAM forgets it soon. */
+  /** Hides who sent each rumor: while true, the journal does not record the sender, and RAM forgets it in minutes. */
   isDiscreet = false;
   readonly #port: ExchangeIo<Rumor>;
   readonly #offerFromBytes: number;
@@ -143,14 +148,17 @@ export class Exchange<Rumor extends RelayTerms> {
   #handed = 0;
   /** The number of the rumor that the app is handling; 0 if there is none. */
   #delivering = 0;
-  /** The oldest rumor whose longer reach is not announced yet. `#extendedDueMs` is the time of the announcement. */
+  /**
+   * The number of the oldest rumor that gained hops and has not been offered to peers again. `#extendedDueMs` is the
+   * time at which such rumors are offered again.
+   */
   #extendedFrom = Infinity;
   #extendedDueMs = Infinity;
-  /** The release time of each delayed rumor, by rumor number. */
+  /** The time from which each delayed rumor may be sent to peers, by rumor number. */
   readonly #delayed = new Map<number, number>();
   /**
-   * Discreet mode: the senders of rumors up to `#forgotten` are forgotten. Rumors up to `#nextForgotten` follow at
-   * `#forgetAtMs`.
+   * For {@link isDiscreet}: the senders of the rumors up to number `#forgotten` have been erased from RAM. The senders
+   * of those up to `#nextForgotten` are erased at `#forgetAtMs`.
    */
   #forgotten = 0;
   #nextForgotten = 0;
@@ -173,17 +181,21 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#spam = new SpamDetector(this.#rumors, this.#peers);
   }
 
-  /** Sets a callback for each step of each rumor. With `undefined`, tracing costs nothing. */
+  /**
+   * Sets a callback that is called whenever a rumor is received, sent or acknowledged. With `undefined`, tracing costs
+   * nothing.
+   */
   set trace(trace: Tracer | undefined) {
     this.#sender.trace = trace;
   }
 
   /**
-   * Recovers from a part that begins with a checkpoint. It replaces {@link restore} for that part and all before it.
+   * Recovers from a part (one turn's journal entries) that begins with a checkpoint. Call this in place of
+   * {@link restore} for that part and all before it.
    * @param part the exchange takes ownership of these bytes
    * @param span the part's location. `offset` is the total size of the parts before it
    * @param spans the locations of all parts, in order
-   * @returns `false` if the checkpoint does not fit. Then nothing has changed
+   * @returns `false` if the checkpoint is malformed, or its table is too large. Then nothing has changed
    */
   resume(part: Uint8Array, span: Span & { readonly offset: number }, spans: readonly Span[]): boolean {
     const fits = this.#log.resume(part, span.offset, spans);
@@ -192,7 +204,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Replays one part of the journal. Call it for all parts, oldest first, before any other method.
+   * Replays one part, which holds the journal entries of one turn. Call it for all parts, oldest first, before any
+   * other method.
    * @param position the part's position in the journal
    */
   restore(part: Uint8Array, position: number): void {
@@ -221,7 +234,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /**
    * Ends recovery, after the whole journal is replayed.
-   * @param handed the saved {@link handed}
+   * @param handed the app's saved cursor: see {@link handed}
    */
   restored(handed: number): void {
     this.#log.restored(handed);
@@ -246,7 +259,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#delivering = 0;
   }
 
-  /** Finds or adds a peer. A new peer's cursor starts at the end of the log. */
+  /** Finds or adds a peer. A new peer's cursor starts at the topic's newest rumor. */
   peer(id: string, isPal: boolean): Peer {
     const peer = this.#peers.get(id) ?? this.#add(id);
     if (peer.isPal !== isPal) this.#setPal(peer, isPal);
@@ -281,7 +294,8 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /**
    * Starts sending to a new subscriber.
-   * @param greetedTo the subscriber's first answers cover no rumor after this number
+   * @param greetedTo the rumors with which the app greeted the subscriber cover none after this number, so those are
+   *   sent from the topic's log
    */
   startSending(to: Peer, nowMs: number, greetedTo: number = this.last): void {
     this.#sender.start(to, nowMs, greetedTo);
@@ -321,8 +335,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Makes delayed Acks leave with the next turn, because a peer waits for them.
-   * @returns whether there are any
+   * Sends the delayed Acks in the next turn, because a peer waits for them.
+   * @returns whether any received record is still unacknowledged
    */
   expediteAcks(): boolean {
     return [...this.#peers.all()].filter((peer) => peer.isSubscribedTo && peer.expediteAck()).length > 0;
@@ -334,7 +348,7 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Publishes a rumor. Rumors are content-addressed, so publishing one again can only extend its reach.
+   * Publishes a rumor. Rumors are content-addressed, so publishing one again can only give it more hops.
    * @param id at least the first 16 bytes of the rumor id
    * @param reach the hops that the rumor may travel, 1 to 15
    * @param by the origin: `us` is this node's app, and `somebody` a peer that is no longer known. Rumors of any origin
@@ -367,33 +381,33 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Queues a rumor of any age for one new subscriber.
+   * Queues a rumor with which the app greets one new subscriber. The rumor need not be in the topic's log.
    * @returns `false` if the subscriber's queue is full
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
     return this.#sender.firstAnswer(to, id, body, hops);
   }
 
-  /** The hops that a rumor has left at this node; -1 if it is not in the log. */
+  /** The hops that a rumor has left at this node; -1 if it is not in the topic's log. */
   reachOf(id: Uint8Array): number {
     const slot = this.#rumors.find(id, 0);
     return slot < 0 ? -1 : this.#rumors.reach[slot]!;
   }
 
-  /** The route of a rumor through this node; `undefined` if it is not in the log. */
+  /** Which peer sent a rumor, and which peers have it; `undefined` if the rumor is not in the topic's log. */
   routeOf(id: Uint8Array): RumorRoute | undefined {
     const slot = this.#rumors.find(id, 0);
     return slot < 0 ? undefined : routeOf(slot, this.#rumors, this.#peers, this.isSilent);
   }
 
-  /** Exposed for the diagnostics in `rumor-route.ts`. */
+  /** The topic's peers, exposed for the diagnostics in `rumor-route.ts`. */
   get peers(): TopicPeers {
     return this.#peers;
   }
 
   /**
    * Processes a frame from a peer that this node subscribes to, without copying it.
-   * @throws RangeError for a frame that no honest peer sends, or if there is no room for its rumors
+   * @throws RangeError for a frame that violates the wire protocol, or if there is no room for its rumors
    */
   receive(from: Peer, frame: Uint8Array, nowMs: number): void {
     this.#nowMs = nowMs;
@@ -411,8 +425,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Strangers that forward almost nothing, while too few other neighbours make up for it. Call it after
-   * {@link receive}.
+   * Finds free riders: neighbours that are not pals and forward almost nothing. Returns none while enough other
+   * neighbours do forward. Call this after {@link receive}.
    */
   silentPeers(): readonly Peer[] {
     return this.#freeRiders.find(this.#nowMs, this.#receivedCount, () =>
@@ -425,14 +439,15 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /**
    * Processes a subscriber's frame of Acks and Wants.
-   * @throws RangeError for a frame that no honest peer sends
+   * @throws RangeError for a frame that violates the wire protocol
    */
   receiveReply(from: Peer, frame: Uint8Array): void {
     if (from.isSubscriber) this.#sender.receiveReply(from, frame);
   }
 
   /**
-   * Returns the turn's parts of the journal. Write them, then call {@link wrote} or {@link failed}, then {@link serve}.
+   * Returns this turn's journal entries, as buffers (parts). Write them, then call {@link wrote} or {@link failed},
+   * then {@link serve}.
    */
   record(): readonly Uint8Array[] {
     if (this.#log.isWriting) return this.#log.take();
@@ -444,7 +459,7 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * The parts from {@link record} are on disk.
+   * Notes that the journal entries from {@link record} are on disk, so their rumors may be forwarded and acknowledged.
    * @param position where they begin in the journal
    */
   wrote(position: number): void {
@@ -452,14 +467,17 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#recorded();
   }
 
-  /** The write failed. Until a retry succeeds, the node acts as if offline: it neither acknowledges nor forwards. */
+  /**
+   * Notes that the write to the journal failed. Until a retry succeeds, the node acts as if offline: it neither
+   * acknowledges nor forwards.
+   */
   failed(): void {
     this.#log.failed();
   }
 
   /**
-   * Begins the next part with a checkpoint, unless entries wait for the disk.
-   * @param leastRumors skip the checkpoint if it saves recovery the replay of fewer rumors than this
+   * Begins the next write to the journal with a checkpoint of the rumor table, unless entries wait for the disk.
+   * @param leastRumors skip the checkpoint if fewer rumors than this were written since the last one
    * @param maxBytes skip the checkpoint if it would be larger than this
    * @returns whether a checkpoint was added
    */
@@ -522,14 +540,14 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Completes `ExchangeIo.load`.
+   * Receives the encoded rumor that `ExchangeIo.load` requested from the journal.
    * @param record `undefined` if the journal no longer has it
    */
   loaded(number: number, record: Uint8Array | undefined): void {
     this.#log.loaded(number, record);
   }
 
-  /** Completes a call of `ExchangeIo.deliver` that returned `false`. */
+  /** Advances the app's cursor, once the app has finished a rumor for which `ExchangeIo.deliver` returned `false`. */
   handled(): void {
     this.#handed = this.#delivering;
     this.#delivering = 0;
@@ -550,8 +568,8 @@ export class Exchange<Rumor extends RelayTerms> {
       const { sent } = peer;
       if (peer.isSubscriber && !this.isSilent) this.#sender.sendTo(peer);
       if (!peer.isSubscribedTo) continue;
-      // An Ack piggybacks on outgoing rumors once half its delay is over. One on every frame would cost more than it
-      // saves.
+      // An Ack piggybacks on outgoing rumors once half its delay is over. An Ack on every frame would cost more than
+      // piggybacking saves.
       this.#reply(peer, mayAck, peer.sent > sent && peer.ackDueMs - nowMs <= ACK_DELAY_MS / 2);
       if (mayAck) dueMs = Math.min(dueMs, peer.ackDueMs);
     }
@@ -615,7 +633,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#wanted.offered(from, record, hops, this.#nowMs);
   }
 
-  /** Makes room for another wanted rumor by disconnecting the peer with the most open offers. */
+  /** Frees room in the table of missing rumors, by disconnecting the peer with the most offers of missing rumors. */
   #makeRoom(from: Peer): void {
     let most = from;
     for (const peer of this.#peers.all()) if (peer.openCount > most.openCount) most = peer;
@@ -624,7 +642,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#port.tooManyOffers(most);
   }
 
-  /** Handles a duplicate: the peer sent or offered a rumor that is already in the log. */
+  /** Handles a duplicate: the peer sent or offered a rumor that is already in the topic's log. */
   #onCopy(from: Peer, slot: number, hops: number): void {
     this.#peers.countCopy(from, slot);
     this.#noteSender(from, slot, hops, true);
@@ -659,7 +677,8 @@ export class Exchange<Rumor extends RelayTerms> {
       this.#nowMs,
     );
     this.#rumors.unread[slot] = rumor;
-    // This node had missed the rumor, so other peers may already have it. Delaying it makes it leave as an Offer.
+    // This node had to request the rumor, so other peers may already have it. Mark it as delayed, even by 0 ms, because
+    // a delayed rumor is offered to peers instead of pushed in full.
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;
@@ -671,7 +690,9 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#wanted.end(wanted, this.#rumors.numbers[slot]!);
   }
 
-  /** Extends a rumor's reach. Peers learn of it after a short delay, since the reach may grow again. */
+  /**
+   * Raises the hops that a rumor has left (its reach). Peers are told after a delay, since the reach may grow again.
+   */
   #extend(slot: number, reach: number): void {
     const rumors = this.#rumors;
     if (reach <= rumors.reach[slot]! || rumors.hold[slot] === Hold.stays) return;
@@ -683,7 +704,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#extendedDueMs = Math.min(this.#extendedDueMs, this.#nowMs + EXTENDED_DELAY_MS);
   }
 
-  /** Rewinds the cursors of all peers, also of offline ones, so that they are offered the longer reaches. */
+  /** Rewinds the cursors of all peers, also of offline ones, so that the rumors which gained hops are offered again. */
   #sendExtended(): void {
     for (const peer of this.#peers.all()) peer.goBack(this.#extendedFrom);
     this.#extendedFrom = this.#extendedDueMs = Infinity;
@@ -695,8 +716,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Releases rumors whose delay is over. Own and forwarded rumors leave in the same form, as if the peers had missed
-   * them.
+   * Releases rumors whose delay is over. This node's own rumors and forwarded ones are both sent as if the peers had
+   * missed them, so that the form does not reveal the author.
    * @returns the time of the next release, in ms since 1970
    */
   #release(): number {
@@ -753,7 +774,7 @@ export class Exchange<Rumor extends RelayTerms> {
   #readAgain(slot: number): Rumor | null | undefined {
     const found = this.#log.read(slot);
     if (!isBytes(found)) return found;
-    // The log may reuse the record's memory before the app handles this rumor.
+    // Copy the record, because the topic's log may reuse its memory before the app handles this rumor.
     const record = found.slice();
     return (
       this.#port.read(
@@ -770,7 +791,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   #saveCursors(): void {
     for (const peer of this.#peers.all()) {
-      // The saved cursor must not pass a rumor whose longer reach is not announced yet.
+      // The saved cursor must not pass a rumor that gained hops and has yet to be offered again.
       const cursor = Math.min(peer.cursor, this.#extendedFrom - 1);
       if (peer.hasMoved(cursor)) this.#log.entries.cursor(peer.id, peer.column, (peer.savedCursor = cursor));
     }

@@ -1,26 +1,32 @@
 /**
  * Detects free riders: neighbours that forward almost nothing, so that the overlay can replace one of them.
  *
- * An honest neighbour is silent too, if it always receives rumors from this node first. So free riders are reported
- * only while few other neighbours contribute, and at most once a minute. Sans-I/O.
+ * A correct neighbour forwards nothing either, if it always receives rumors from this node first. So free riders are
+ * reported only while few other neighbours contribute, and at most once a minute. Sans-I/O.
  */
 
 const CHECK_INTERVAL_MS = 60_000;
-/** The sample size for a verdict, in received rumors (our choice: it tells four in five from one in eight). */
+/**
+ * The sample size for a verdict, in received rumors (our choice: enough to tell a correct neighbour, which sends four
+ * rumors in five, from a free rider, which sends less than one in eight).
+ */
 const JUDGE_AFTER = 16;
 /**
- * A neighbour that sends less than this share of the rumors is silent (our choice; among many authors, an honest one
- * sends four in five).
+ * A neighbour that sends less than this share of the rumors that this node receives counts as a free rider (our choice:
+ * in a topic with many authors, a correct neighbour sends four in five).
  */
 const SHARE = 1 / 8;
-/** With this many contributing neighbours, none is reported (our choice: with two each, a topic can be partitioned). */
+/**
+ * While this many neighbours do forward rumors, no free rider is reported (our choice: if each node had only two such
+ * neighbours, the overlay could be partitioned).
+ */
 const ENOUGH = 3;
 
 export interface Contribution<Neighbour> {
   readonly neighbour: Neighbour;
   /** The rumors that the neighbour has sent so far, including duplicates. */
   readonly brought: number;
-  /** Pals are never reported. */
+  /** A pal is never reported as a free rider. */
   readonly isPal: boolean;
 }
 
@@ -37,7 +43,7 @@ export class FreeRiderDetector<Neighbour> {
   /**
    * @param heard the number of new rumors received so far
    * @param all lists the neighbours, oldest first. Called at most once a minute
-   * @returns the silent neighbours, if too few others contribute
+   * @returns the neighbours that forward almost nothing, if too few others do forward
    */
   find(nowMs: number, heard: number, all: () => readonly Contribution<Neighbour>[]): readonly Neighbour[] {
     if (nowMs < this.#nextMs) return [];

@@ -20,20 +20,22 @@ import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
 import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './wire.ts';
 
 /**
- * Entry kind: the number of the next Rumor, and the second in which it and its successors arrived. Without this entry,
- * a Rumor has the number after that of the previous one.
+ * Kind of journal entry: the number of the next Rumor, and the time in seconds at which it and its successors arrived.
+ * Without this entry, a Rumor has the number after that of the previous one.
  */
 const NUMBER = 6;
-/** Entry kind: a pal's cursor, followed by its id. A cursor of -1 ends the pal's durable subscription. */
+/**
+ * Kind of journal entry: a pal's cursor, followed by its peer id. With -1, rumors are no longer retained for the pal.
+ */
 const CURSOR = 7;
-/** Entry kind: a Rumor that was withdrawn before it was written. */
+/** Kind of journal entry: a Rumor that was withdrawn before it was written. */
 const VOID = 8;
 
-/** Flag beside the reach: the rumor never leaves this node. */
+/** Flag in the byte of a Rumor entry that holds its remaining hops: the rumor is never forwarded. */
 export const STAYS = 0x80;
 const REACH = 0x0f;
 const IS_CHECKPOINT = 0x40;
-/** The first two bytes of a part that begins with a checkpoint, little-endian. */
+/** The first two bytes of a part (one turn's journal entries) that begins with a checkpoint, little-endian. */
 export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
 /** The fixed size of a Number or Cursor entry, without its variable tail. */
 export const ENTRY_BYTES = 16;
@@ -45,7 +47,7 @@ const FIRST_BUFFER_BYTES = 4 * 1024;
 const BUFFER_BYTES = 256 * 1024;
 const NOTHING = new Uint8Array(0);
 
-/** A part of the journal, or a record in it. */
+/** The encoded journal entries of one turn (a part), or one encoded rumor among them. */
 type Part = Uint8Array<ArrayBuffer>;
 
 export class Entries {
@@ -55,13 +57,13 @@ export class Entries {
   #end = 0;
   /** Full buffers that wait to be written. */
   #full: Part[] = [];
-  /** The total size of all closed parts. Positions count from the first part that this object made. */
+  /** The bytes of all entries before the part that is being filled. Positions count from this object's first entry. */
   #before = 0;
 
-  /** The position at which the parts of the next {@link take} begin. */
+  /** The byte position of the first entry that {@link take} has not returned yet. */
   taken = 0;
 
-  /** The position at which the next entry begins. */
+  /** The byte position at which the next entry begins, counted from this object's first entry. */
   get position(): number {
     return this.#before + this.#end - this.#start;
   }
@@ -71,8 +73,8 @@ export class Entries {
   }
 
   /**
-   * Takes all parts that wait to be written. Their bytes do not change afterwards, except by {@link withdraw}. Call
-   * `giveBack` on a part's buffer once it is on disk.
+   * Takes all buffers of entries (parts) that wait to be written to the journal. Their bytes do not change afterwards,
+   * except by {@link withdraw}. Call `giveBack` on a part's buffer once it is on disk.
    */
   take(): readonly Part[] {
     this.#close();
@@ -92,7 +94,7 @@ export class Entries {
     return this.#use(at);
   }
 
-  /** Appends an entry that gives a known rumor a longer reach. */
+  /** Appends an entry that raises the remaining hops of a rumor which is already in the journal. */
   extended(id: Uint8Array, reach: number): void {
     this.#head(OFFER, reach, 0, 0, id, 0, 0);
   }
@@ -173,7 +175,7 @@ export class Entries {
 }
 
 /**
- * Turns a Rumor entry that is not on disk yet into a void entry.
+ * Cancels a Rumor entry that is not on disk yet, by changing its kind to `VOID`, which recovery skips.
  * @param record as {@link Entries.rumor} returned it
  */
 export function withdraw(record: Uint8Array): void {
@@ -195,14 +197,14 @@ export interface EntryReader {
   rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;
   /** A rumor was withdrawn; its number stays empty. */
   skipped(): void;
-  /** The next rumor's number. */
+  /** Gives the next rumor's number, its arrival time in seconds, and whether the topic was open to everybody then. */
   number(number: number, second: number, isPublic: boolean): void;
-  /** A known rumor has a longer reach. */
+  /** A rumor of an earlier entry gained hops: it now has `reach` left. */
   extended(record: Uint8Array, reach: number): void;
   cursor(peer: string, column: number, number: number): void;
 }
 
-/** Reads a part that {@link Entries} made. */
+/** Decodes a buffer of journal entries that {@link Entries} made, and calls `reader` for each entry. */
 export function readEntries(part: Uint8Array, reader: EntryReader): void {
   const view = new DataView(part.buffer, part.byteOffset, part.length);
   for (let at = 0, next = 0; at < part.length; at = next) {

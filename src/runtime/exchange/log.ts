@@ -14,23 +14,26 @@ import type { RumorHashKey } from './rumor-table.ts';
 import { HEAD_BYTES, ID_AT } from './wire.ts';
 
 export interface LogConfig {
-  /** The capacity of the log: a power of two, at least 64. */
+  /** The most rumors in the topic's log: a power of two, at least 64. */
   readonly maxRumors: number;
-  /** The size of the RAM cache of records, in bytes. Other records are read from the journal. */
+  /** The most bytes of encoded rumors (records) that are cached in RAM. Other records are read from the journal. */
   readonly maxBytes: number;
 }
 
 /** The log's callbacks into the exchange. */
 export interface LogPort {
-  /** Whether the rumor in that slot is still pending for a pal. */
+  /** Whether a pal is still missing the rumor in this slot of the rumor table, so that it should not be evicted. */
   isPending(slot: number): boolean;
-  /** The rumor in that slot is about to be evicted. */
+  /** The rumor in this slot of the rumor table is about to be evicted. */
   dropped(slot: number): void;
-  /** Reads a record from the journal. Answer with {@link RumorLog.loaded}, at once or later. */
+  /**
+   * Reads an encoded rumor that is not cached in RAM from the journal. Answer with {@link RumorLog.loaded}, at once or
+   * later.
+   */
   load(number: number, position: number, bytes: number): void;
   /** Whether the disk must hide who sent a rumor, and its exact arrival time. */
   isDiscreet(): boolean;
-  /** Anonymises a rumor's `source` to `FRIEND` or `STRANGER`. */
+  /** Anonymises a rumor's sender (`RumorTable.source`): `FRIEND` for this node or a pal, else `STRANGER`. */
   kindOf(source: number): number;
 }
 
@@ -44,14 +47,14 @@ interface Write {
   readonly last: number;
 }
 
-/** The largest share of the log that is taken by overage rumors retained for pals. */
+/** The largest share of the log's slots for rumors that are due for eviction, but retained because a pal lacks them. */
 const RETAINED_SHARE = 1 / 4;
 const HOUR_SECONDS = 3_600;
-/** Records loaded from the journal that stay cached, since several peers may ask for the same one. */
+/** The most rumors that stay cached after a read from the journal, since several peers may ask for the same rumor. */
 const MAX_LOADED = 16;
 /**
- * The bound on bytes waiting for the disk (our choice: as much as may wait in an agent's queue). Beyond it, the disk is
- * full or too slow.
+ * The bound on bytes waiting for the disk (our choice: as much as may wait in an agent's queue). Beyond the bound, the
+ * disk is taken to be full or too slow, and new rumors are refused.
  */
 const MAX_UNWRITTEN_BYTES: number = 16 * 1024 * 1024;
 
@@ -60,15 +63,23 @@ export class RumorLog<Rumor> {
   readonly entries: Entries = new Entries();
   /** The number of the newest rumor on disk. No newer rumor leaves this node or reaches the app. */
   written = 0;
-  /** The newest rumor from a time when the topic was not public. Strangers are offered only newer ones. */
+  /**
+   * The number of the newest rumor that arrived while the topic was not open to everybody (`tell: 'anybody'`). A new
+   * subscriber is sent recent rumors only from after this number.
+   */
   privateTo = 0;
   /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
   sinceCheckpoint = 0;
-  /** An upper bound on the `source` of all recovered rumors, except for `FRIEND` and `STRANGER`. */
+  /**
+   * An upper bound on the senders (`RumorTable.source`) of all recovered rumors, apart from `FRIEND` and `STRANGER`.
+   */
   restoredColumns = 0;
-  /** The total size of all parts that recovery read or skipped, and of those written since. */
+  /** The bytes of this topic's entries in the journal: those that recovery read or skipped, and those written since. */
   #offset = 0;
-  /** The newest number at the last discreet write. A checkpoint must anonymise the rumors up to it. */
+  /**
+   * The number of the newest rumor at the last write that hid the sender (`LogPort.isDiscreet`). A checkpoint must also
+   * hide the senders and the exact arrival times of the rumors up to this number.
+   */
   #discreetTo = 0;
   #isPublic = false;
   readonly #config: LogConfig;
@@ -78,14 +89,17 @@ export class RumorLog<Rumor> {
   #write: Write | undefined;
   #hasFailed = false;
   /**
-   * The next rumor needs a Number entry. The first rumor of each part always does, since the parts before it may be
-   * deleted.
+   * The next rumor must be preceded in the journal by a Number entry, which states its number. The first rumor of each
+   * write always is, since earlier writes may be truncated.
    */
   #isNumberDue = true;
   #second = 0;
-  /** Caches the last search for a free slot: the slots of the next numbers before this one held pending rumors. */
+  /**
+   * Where the last search for a reusable slot ended, so that the next search can resume there. The slots of the unused
+   * numbers below this one held rumors that a pal was still missing.
+   */
   #pendingTo = 0;
-  /** The oldest rumor whose record may be in RAM. `#bytesInRam` is the total size of those records. */
+  /** The number of the oldest rumor whose bytes may be cached in RAM. `#bytesInRam` is the size of that cache. */
   #oldestInRam = 1;
   #bytesInRam = 0;
   /** Records loaded from the journal, by rumor number. `undefined` while loading, and empty if the record is gone. */
@@ -97,7 +111,10 @@ export class RumorLog<Rumor> {
     this.rumors = new RumorTable(config.maxRumors, key);
   }
 
-  /** Whether anybody may subscribe. The journal notes it for each rumor, so {@link privateTo} survives a restart. */
+  /**
+   * Whether the topic is open to every subscriber. The journal notes this flag for each rumor, so {@link privateTo}
+   * survives a restart.
+   */
   get isPublic(): boolean {
     return this.#isPublic;
   }
@@ -139,7 +156,10 @@ export class RumorLog<Rumor> {
     return slot;
   }
 
-  /** Writes a rumor again, because its part of the journal is about to be deleted. @param record from {@link read} */
+  /**
+   * Appends a rumor to the journal again, because its old entry is about to be truncated. Get `record` from
+   * {@link read}.
+   */
   rewrite(slot: number, record: Uint8Array): void {
     const { numbers, seconds } = this.rumors;
     this.entries.number(numbers[slot]!, this.#secondOnDisk(seconds[slot]!), numbers[slot]! > this.privateTo);
@@ -155,7 +175,10 @@ export class RumorLog<Rumor> {
     this.#forget(slot);
   }
 
-  /** Returns the parts to write, or none while a write is in progress. Answer with {@link wrote} or {@link failed}. */
+  /**
+   * Returns the buffers of entries (parts) to write to the journal, or none while a write is in progress. Answer with
+   * {@link wrote} or {@link failed}.
+   */
   take(): readonly Uint8Array[] {
     if (this.#write !== undefined) {
       const isRetry = this.#hasFailed;
@@ -171,7 +194,7 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * The parts from {@link take} are on disk.
+   * Notes that the journal entries from {@link take} are on disk.
    * @param position where they begin in the journal
    */
   wrote(position: number): void {
@@ -193,7 +216,7 @@ export class RumorLog<Rumor> {
     this.#write = undefined;
   }
 
-  /** The write failed. The next {@link take} returns the same parts. */
+  /** Notes that the write to the journal failed. The next {@link take} returns the same entries, for a retry. */
   failed(): void {
     this.#hasFailed = this.#write !== undefined;
   }
@@ -216,7 +239,7 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Completes `LogPort.load`.
+   * Receives the encoded rumor that `LogPort.load` requested from the journal.
    * @param record `undefined` if the journal no longer has it
    */
   loaded(number: number, record: Uint8Array | undefined): void {
@@ -226,7 +249,7 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Begins the next part with a checkpoint.
+   * Begins the next write to the journal with a checkpoint of the rumor table.
    * @param columns an upper bound on the `source` of all rumors, except for `FRIEND` and `STRANGER`
    */
   checkpoint(columns: number): void {
@@ -244,7 +267,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Loads the table from the checkpoint at the start of a part, without the rumors that the journal no longer has.
+   * Loads the rumor table from the checkpoint at the start of a part (one turn's journal entries), without the rumors
+   * that the journal no longer has.
    * @param offset the total size of the parts before this one
    * @param spans the locations of all parts
    * @returns `false` if the checkpoint does not fit this log. Then nothing has changed
@@ -265,7 +289,7 @@ export class RumorLog<Rumor> {
     return true;
   }
 
-  /** Counts a part's size. Recovery calls it for each part that it replays. */
+  /** Adds the size of replayed journal entries to the offset that the next checkpoint records. */
   restoring(part: Uint8Array): void {
     this.#offset += part.length;
   }
@@ -315,8 +339,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Chooses the next number and frees its slot. Slots whose rumors are pending for a pal are skipped, unless they
-   * exceed `RETAINED_SHARE`: then the oldest rumor is evicted.
+   * Chooses the next rumor's number and frees its slot in the ring buffer. Slots whose rumors a pal is still missing
+   * are skipped, unless they exceed `RETAINED_SHARE` of the slots: then the oldest rumor is evicted.
    */
   #nextNumber(): number {
     const { rumors } = this;

@@ -20,7 +20,7 @@ const INITIAL_RING_SIZE = 64;
 /** A pal's cursor is saved when it has moved this far. After a crash, up to this many rumors are offered again. */
 const SAVE_CURSOR_AT = 64;
 
-/** A rumor with which the app greets one new subscriber. It need not be in the log. */
+/** A rumor with which the app greets one new subscriber. It need not be in the topic's log. */
 export interface FirstAnswer {
   /** The rumor in the record layout of wire.ts. */
   readonly record: Uint8Array;
@@ -36,7 +36,7 @@ export interface OpenOffer {
 
 export class Peer {
   readonly id: string;
-  /** The peer's column in the `RumorTable`. */
+  /** The peer's index in the matrices of `RumorTable`, which have a row for each rumor and a column for each peer. */
   readonly column: number;
   /** The user added this peer as a pal. */
   isPal: boolean;
@@ -54,7 +54,7 @@ export class Peer {
   savedCursor: number = -Infinity;
   /** The number of the next rumor to consider for sending. */
   next: number;
-  /** The count of pending rumors that were evicted before the peer received them, until a Lost record reports it. */
+  /** How many rumors were evicted before this pal received them. Reset once a Lost record tells the pal the count. */
   lost = 0;
   /** When the peer's last subscription ended, in ms since 1970. */
   awaySinceMs = 0;
@@ -66,31 +66,39 @@ export class Peer {
   // Counters for metrics, since the peer became known.
   /** Rumors sent or offered to the peer. */
   told = 0;
-  /** Rumors that came first from this peer. */
+  /** The count of rumors that this peer delivered before any other peer did. */
   heard = 0;
   /** Duplicates received from the peer. */
   copies = 0;
   /** Rumors that did not have to be sent, because the peer had them. */
   spared = 0;
 
-  // Sending. Sequence numbers count from the start of the peer's subscription.
+  // The state for sending to the peer. Sequence numbers count from the start of the peer's subscription.
   sent = 0;
   acked = 0;
-  /** A ring indexed by sequence number: the number of each unacknowledged rumor. `#told` has the hops sent, plus 1. */
+  /**
+   * A ring indexed by sequence number: the number of each unacknowledged rumor. The parallel ring `#told` has the hop
+   * count with which each was sent, plus 1.
+   */
   #numbers = new Float64Array(INITIAL_RING_SIZE);
   #told = new Uint8Array(INITIAL_RING_SIZE);
-  /** The peer's unanswered Wants: rumor numbers for rumors in the log, and ids in `askedIds` for all others. */
+  /** The peer's unanswered Wants: rumor numbers for rumors in the topic's log, and ids in `askedIds` for all others. */
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
-  /** First answers that wait for room in the window. */
+  /** The rumors with which the app greets this new subscriber (first answers), until the window has room for them. */
   readonly answers: FirstAnswer[] = [];
-  /** The total size of the first answers that wait, or that the peer may still request. */
+  /**
+   * The bytes of the greeting rumors ({@link FirstAnswer}) that wait to be sent, or that the peer may still request.
+   */
   answerBytes = 0;
-  /** Offered first answers that the peer may still request, by id. `#offeredOrder` lists them by sequence number. */
+  /**
+   * The greeting rumors ({@link FirstAnswer}) that were offered and that the peer may still request, by id.
+   * `#offeredOrder` lists them by sequence number.
+   */
   readonly #offered = new Map<string, FirstAnswer>();
   readonly #offeredOrder: { readonly sequence: number; readonly key: string; readonly bytes: number }[] = [];
 
-  // Receiving. Sequence numbers count from the start of this node's subscription.
+  // The state for receiving from the peer. Sequence numbers count from the start of this node's subscription.
   received = 0;
   /** The count of received records that the last write to the journal covers. `written` counts those on disk. */
   recorded = 0;
@@ -104,7 +112,10 @@ export class Peer {
   readonly #openSequences: number[] = [];
   /** The rumors to request from the peer in the next frame. */
   readonly asks: OpenOffer[] = [];
-  /** The peer let a Want time out. Until this time, a second peer is asked in parallel. */
+  /**
+   * The peer let a Want time out. Until this time, a rumor that is requested from this peer is also requested from a
+   * second one.
+   */
   unreliableUntilMs = 0;
 
   constructor(id: string, column: number, isPal: boolean, cursor: number) {
@@ -130,8 +141,8 @@ export class Peer {
   }
 
   /**
-   * Rewinds the cursor to send a rumor again, because it was released or has a longer reach. The journal records a
-   * longer reach too, so recovery repeats the rewind.
+   * Rewinds the cursor to send a rumor again, because its delay is over or it gained hops. The journal records the gain
+   * of hops too, so recovery repeats the rewind.
    */
   goBack(number: number): void {
     this.next = Math.min(this.next, number);
@@ -164,7 +175,7 @@ export class Peer {
 
   /**
    * Gives an outgoing record the next sequence number.
-   * @param number the rumor's number; 0 for a first answer or a rumor that is not in the log
+   * @param number the rumor's number; 0 for a {@link FirstAnswer}, or a rumor that is not in the topic's log
    */
   addInFlight(number: number, told: number): void {
     if (this.sent - this.acked === this.#told.length) this.#grow();
@@ -174,19 +185,19 @@ export class Peer {
     this.sent += 1;
   }
 
-  /** Remembers a first answer that is offered under the next sequence number. */
+  /** Retains a greeting rumor that is offered under the next sequence number, so that a Want for it can be served. */
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);
     this.#offered.set(key, answer);
     this.#offeredOrder.push({ sequence: this.sent, key, bytes: answer.record.length });
   }
 
-  /** The first answer with that id, if it was offered. */
+  /** The greeting rumor with this id, if it was offered to the peer and is not acknowledged yet. */
   offeredAnswer(id: Uint8Array): FirstAnswer | undefined {
     return this.#offered.get(keyOf(id, 0));
   }
 
-  /** Forgets first answers that the peer has acknowledged. */
+  /** Frees the greeting rumors ({@link FirstAnswer}) whose Offers the peer has acknowledged. */
   dropAnswered(): void {
     for (
       let oldest = this.#offeredOrder[0];
@@ -209,15 +220,17 @@ export class Peer {
   }
 
   /**
-   * Acknowledges the records so far as soon as they are on disk.
-   * @returns whether any is unacknowledged
+   * Waives the Ack delay for the records received so far: they are acknowledged as soon as they are on disk.
+   * @returns whether any received record is unacknowledged
    */
   expediteAck(): boolean {
     this.#urgentTo = this.received;
     return this.received > this.#acknowledged;
   }
 
-  /** The number of the peer's offers that still hold back an Ack. */
+  /**
+   * The number of the peer's offers that cannot be acknowledged yet, because their rumors are not on this node's disk.
+   */
   get openCount(): number {
     return this.#open.length;
   }

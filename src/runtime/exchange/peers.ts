@@ -1,14 +1,17 @@
 /**
- * The peers of one topic: assigns their columns in the rumor table, and finds the rumors that are pending for them.
+ * The peers of one topic: assigns their columns in the rumor table, and finds the rumors that they are still missing.
  * Sans-I/O.
  */
 import { Peer } from './peer.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 
-/** An anonymous `source` of a rumor: this node or a pal, which is forgotten or must not be named. */
+/**
+ * A value of `RumorTable.source` that hides the sender: the rumor came from this node or a pal, but which of them is
+ * forgotten or must not be recorded.
+ */
 export const FRIEND = 0xfffe;
-/** An anonymous `source` of a rumor: a peer that is no pal, or no longer known. */
+/** A value of `RumorTable.source` that hides the sender: a peer that is not a pal, or is no longer known. */
 export const STRANGER = 0xffff;
 
 /** A rumor is retained for offline pals for seven days. */
@@ -16,7 +19,7 @@ const RETENTION_SECONDS = 7 * 24 * 3_600;
 
 export class TopicPeers {
   readonly #rumors: RumorTable<unknown>;
-  /** Peers by column. A pal retains its column while it is offline. */
+  /** Peers by their column in the `RumorTable`. A pal retains its column while it is offline. */
   readonly #byColumn: (Peer | undefined)[] = [];
   readonly #byId = new Map<string, Peer>();
 
@@ -50,14 +53,14 @@ export class TopicPeers {
   }
 
   add(id: string): Peer {
-    // Unlike indexOf, this also finds columns that were never used.
+    // Unlike indexOf, findIndex also visits the holes of a sparse array: columns that were never used.
     const free = this.#byColumn.findIndex((peer) => peer === undefined);
     return this.#put(new Peer(id, free < 0 ? this.#byColumn.length : free, false, this.#rumors.last));
   }
 
   /**
    * Replays a pal's cursor from the journal.
-   * @param number -1 ends the pal's durable subscription
+   * @param number the cursor; -1 means that rumors are no longer retained for the pal
    */
   restore(id: string, column: number, number: number): void {
     const before = this.#byId.get(id);
@@ -102,7 +105,10 @@ export class TopicPeers {
     return this.senderOf(source)?.isPal === true ? FRIEND : STRANGER;
   }
 
-  /** Whether a pal is still missing the rumor in that slot. Rumors from strangers are never pending. */
+  /**
+   * Whether the rumor in a slot should be retained because a pal is still missing it. Only rumors from this node or a
+   * pal are retained, and for `RETENTION_SECONDS` at most.
+   */
   isPending(slot: number, nowMs: number): boolean {
     const { source, seconds } = this.#rumors;
     if (nowMs / 1_000 > seconds[slot]! + RETENTION_SECONDS || this.kindOf(source[slot]!) !== FRIEND) return false;
@@ -110,7 +116,7 @@ export class TopicPeers {
     return false;
   }
 
-  /** Counts the rumor in that slot as lost for each pal that is missing it. */
+  /** Counts a rumor that is being evicted as lost for each pal that is missing it. */
   dropped(slot: number): void {
     for (const peer of this.all()) if (this.#lacks(peer, slot)) peer.lost += 1;
   }
@@ -134,7 +140,8 @@ export class TopicPeers {
   }
 
   /**
-   * Counts the rumors up to number `last` that a subscriber has yet to acknowledge, except those that `pass` delays.
+   * Counts the rumors up to number `last` that a subscriber has yet to acknowledge, except those that proxy passing
+   * delays or that the app refused.
    */
   unacknowledged(peer: Peer, last: number): number {
     const rumors = this.#rumors;

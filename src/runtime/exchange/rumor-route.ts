@@ -18,7 +18,7 @@ export interface RumorRoute {
   readonly hops: number;
   /** The reason why the rumor is forwarded to no peer at all, if there is one. */
   readonly stops: WhyNot | undefined;
-  /** The peers that have the rumor, all subscribers, and the offline pals with a durable subscription. */
+  /** The peers that have the rumor, all subscribers, and the offline pals for which rumors are retained. */
   readonly peers: readonly PeerExplanation[];
 }
 

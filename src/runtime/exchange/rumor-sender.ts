@@ -23,7 +23,7 @@ import {
 export interface SenderConfig {
   /** Forwarded rumors of this many bytes or more are offered before they are sent. */
   readonly offerFromBytes: number;
-  /** The most bytes of first answers that may wait for one subscriber. */
+  /** The most bytes of greeting rumors (`FirstAnswer`) that may wait for one new subscriber. */
   readonly maxAnswerBytes: number;
 }
 
@@ -34,7 +34,7 @@ export interface SenderPort {
    * @returns `false` if the link is now full. Call `Exchange.drained` once it has room again
    */
   send(to: Peer, frame: Uint8Array): boolean;
-  /** The log evicted `count` rumors that were pending for a pal. */
+  /** The topic's log evicted `count` rumors that the pal `to` had not received yet. */
   lost(to: Peer, count: number): void;
 }
 
@@ -60,8 +60,8 @@ const TINY_BYTES = 64;
 /** On a public topic, a new subscriber also receives the rumors of this recent period (our choice). */
 const RECENT_SECONDS = 600;
 /**
- * Bounds on the already published rumors that a new subscriber receives (our choice), so that a peer which subscribes
- * over and over costs little.
+ * Bounds on the recent rumors that a new subscriber of a public topic catches up on (our choice), so that a peer which
+ * subscribes over and over costs little.
  */
 const MAX_RECENT = 256;
 const MAX_RECENT_BYTES: number = 256 * 1024;
@@ -71,9 +71,12 @@ const reader = new RumorFrameReader();
 const writer = new RumorFrameWriter();
 
 export class RumorSender {
-  /** The number of the newest written rumor when subscribers were last served. */
+  /**
+   * The number of the newest rumor on disk at the end of the last turn. A rumor up to this number that a subscriber has
+   * not been sent counts as missed, and is offered rather than pushed.
+   */
   served = 0;
-  /** The callback for each step of each rumor; `undefined` while tracing is off. */
+  /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
   /** The number of the newest rumor that subscribers could know of before this turn. */
   #known = 0;
@@ -91,7 +94,7 @@ export class RumorSender {
     this.#port = port;
   }
 
-  /** Ends recovery: all rumors from the journal count as already served. */
+  /** Ends recovery: rumors from the journal do not count as new, so they are offered rather than pushed. */
   restored(): void {
     this.served = this.#known = this.#knownNow = this.#rumors.last;
   }
@@ -119,8 +122,8 @@ export class RumorSender {
   }
 
   /**
-   * The initial cursor of a subscriber without a durable subscription. On a public topic it lies before the recent
-   * rumors: perhaps no peer was there to receive them, or the only subscriber left before it forwarded them.
+   * The initial cursor of a subscriber for which no cursor was retained. On a public topic the cursor lies before the
+   * recent rumors: perhaps no peer was there to receive them, or the only subscriber left before it forwarded them.
    */
   #beforeRecent(nowMs: number): number {
     const { last, capacity, seconds, sizes } = this.#rumors;
@@ -141,7 +144,7 @@ export class RumorSender {
   }
 
   /**
-   * Queues a first answer for a new subscriber.
+   * Queues a rumor with which the app greets a new subscriber, unless the subscriber has it already.
    * @returns `false` if its queue is full
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
@@ -156,7 +159,7 @@ export class RumorSender {
 
   /**
    * Processes a subscriber's frame of Acks and Wants.
-   * @throws RangeError for a frame that no honest peer sends
+   * @throws RangeError for a frame that violates the wire protocol
    */
   receiveReply(from: Peer, frame: Uint8Array): void {
     for (reader.open(frame); reader.next();) {
@@ -185,7 +188,7 @@ export class RumorSender {
     this.#known = this.#knownNow;
   }
 
-  /** Sends or offers the rumors that are new, that the subscriber missed, or whose reach grew. */
+  /** Sends or offers the rumors that are new, that the subscriber missed, or that gained hops. */
   #sendLog(to: Peer): void {
     const rumors = this.#rumors;
     for (
@@ -231,7 +234,10 @@ export class RumorSender {
     to.asked.splice(0, given);
   }
 
-  /** Serves a Want by id: sends the first answer, or an empty Rumor to say that the rumor is gone. */
+  /**
+   * Serves a Want by id: sends the greeting rumor (`FirstAnswer`) with this id, or an empty Rumor to say that the rumor
+   * is gone.
+   */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {
     const answer = to.offeredAnswer(id);
     if (!writer.hasRoom(answer?.record.length ?? HEAD_BYTES)) this.#flushFrame(to);
@@ -285,7 +291,10 @@ export class RumorSender {
     to.isStalled = !this.#port.send(to, writer.take());
   }
 
-  /** Only a rumor with an Offer in flight is served from the log. Any other is not meant for the peer, or it has it. */
+  /**
+   * Queues a subscriber's Want. The topic's log serves only a rumor whose Offer to this peer is unacknowledged: any
+   * other rumor is not meant for the peer, or the peer has it already.
+   */
   #onWant(from: Peer, record: RumorFrameReader): void {
     if (from.asked.length + from.askedIds.length >= MAX_IN_FLIGHT)
       throw new RangeError('wants more than it was offered');

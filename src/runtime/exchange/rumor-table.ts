@@ -4,7 +4,8 @@
  * nothing.
  *
  * Rumors are numbered from 1, and number n has the slot n modulo the capacity. When all slots are taken, a new rumor
- * evicts the oldest. Some overage rumors can be retained, and new numbers then skip their slots.
+ * evicts the oldest. Some rumors that are due for eviction can be retained for pals, and new numbers then skip their
+ * slots.
  *
  * The hop limit appears in three forms. `reach` is the hops left at this node. `hops` in a frame are those left at the
  * receiver: `reach - 1`. `told` is the reach that a peer knows of, plus 1, and 0 if it is missing the rumor. So sending
@@ -31,7 +32,7 @@ export const Hold = {
   stays: 2,
 } as const;
 
-/** The part of a {@link RumorTable} that outlives a process. The table documents the members. */
+/** The fields of a {@link RumorTable} that a checkpoint saves. They are documented in that class. */
 export interface TableImage {
   readonly last: number;
   readonly lastRefused: number;
@@ -51,7 +52,7 @@ export interface TableImage {
 export class RumorTable<Rumor> {
   /** The number of the newest rumor; 0 if there is none. */
   last = 0;
-  /** The number of the newest refused rumor; 0 if there is none. */
+  /** The number of the newest rumor that the app refused; 0 if there is none. */
   lastRefused = 0;
   /** A lower bound on the numbers of recovered rumors, so that {@link restored} need not scan every slot. */
   lowest: number = Infinity;
@@ -61,7 +62,7 @@ export class RumorTable<Rumor> {
   numbers: Float64Array = new Float64Array(0);
   /** The hops that each rumor has left at this node. */
   reach: Uint8Array = new Uint8Array(0);
-  /** The {@link Hold} of each rumor. */
+  /** Whether each rumor may be sent, is delayed, or is never sent: a value of {@link Hold}. */
   hold: Uint8Array = new Uint8Array(0);
   /** The column of the peer that first sent each rumor, plus 1. 0 is this node; see also `FRIEND` and `STRANGER`. */
   source: Uint16Array = new Uint16Array(0);
@@ -71,7 +72,7 @@ export class RumorTable<Rumor> {
   sizes: Int32Array = new Int32Array(0);
   /** The position of each record in the journal. */
   positions: Float64Array = new Float64Array(0);
-  /** The records that are cached in RAM. The others are read from the journal. */
+  /** The encoded rumors (records) that are cached in RAM. The others are read from the journal. */
   records: (Uint8Array<ArrayBuffer> | undefined)[] = [];
   /** The parsed rumors that the app has yet to receive. */
   unread: (Rumor | undefined)[] = [];
@@ -82,15 +83,17 @@ export class RumorTable<Rumor> {
   #table: Int32Array = new Int32Array(0);
   #shift = 0;
   /**
-   * A matrix with a row for each rumor and a byte for each peer. The low nibble is the `told` value that was sent or
-   * received, and the high nibble the one that is known to be on the peer's disk. If both are equal, nothing is in
-   * flight.
+   * A matrix with a row for each rumor and a byte for each peer. Each nibble is the hops that the rumor has left at the
+   * peer, plus 1, or 0 if the peer lacks the rumor (`told`). The low nibble includes what is in flight to the peer, and
+   * the high nibble only what is known to be on the peer's disk. If both are equal, nothing is in flight.
    */
   #known = new Uint8Array(0);
   /** A bit for each rumor and peer: whether the peer sent or offered the rumor to this node. */
   #receivedFrom = new Uint8Array(0);
   #width = FIRST_WIDTH;
-  /** The numbers of the overage rumors whose slots new numbers skip, in ascending order. */
+  /**
+   * The numbers of the rumors retained for pals past their turn for eviction, ascending. New numbers skip their slots.
+   */
   #retained: number[] = [];
 
   /** @param maxCapacity a power of two, at least 64 */
@@ -137,7 +140,10 @@ export class RumorTable<Rumor> {
     }
   }
 
-  /** Returns the next number, and grows the table to free its slot. At the maximum capacity, the slot may be taken. */
+  /**
+   * Returns the next rumor's number, and grows the table to free its slot. At the maximum capacity, the slot may be
+   * taken.
+   */
   next(): number {
     const number = this.last + 1;
     while (this.numbers[number & (this.capacity - 1)] !== 0 && this.capacity < this.#maxCapacity)
@@ -146,7 +152,7 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Ends recovery, and finds the retained rumors.
+   * Ends recovery, and rebuilds the list of rumors that are retained past their turn for eviction.
    * @param last numbers up to this one were used
    */
   restored(last: number): void {
@@ -161,8 +167,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Copies the table as a replay would rebuild it: no rumor is delayed, refused ones have no reach, and free slots are
-   * blank.
+   * Copies the table for a checkpoint, as a replay of the journal would rebuild it: no rumor is delayed, refused ones
+   * have no hops left, and free slots are blank.
    */
   image(): TableImage {
     const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
@@ -180,7 +186,7 @@ export class RumorTable<Rumor> {
     return { last, lastRefused, lowest, key: this.#key, ...copy };
   }
 
-  /** Takes over the arrays of an image. The table must be empty. */
+  /** Loads a checkpoint's table, and uses its arrays without copying them. This table must be empty. */
   adopt({ key, ids, table, ...fields }: TableImage): void {
     Object.assign(this, fields);
     [this.#key, this.#ids, this.#table] = [key, ids, table];
@@ -190,7 +196,7 @@ export class RumorTable<Rumor> {
   /** Skips this number, so that the rumor which occupies its slot is retained. */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // A lower number is already in the list.
+    // `#retained` is sorted, and already has this rumor unless its number is above the last one there.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
@@ -230,7 +236,7 @@ export class RumorTable<Rumor> {
     return slot;
   }
 
-  /** Marks the rumor in that slot as refused, so it never leaves this node. */
+  /** Marks the rumor in a slot as refused by the app, so it never leaves this node. */
   refuse(slot: number): void {
     this.hold[slot] = Hold.stays;
     this.lastRefused = Math.max(this.lastRefused, this.numbers[slot]!);
@@ -255,7 +261,10 @@ export class RumorTable<Rumor> {
     return new Uint8Array(this.#ids.buffer, this.#ids.byteOffset + slot * HALF_ID_BYTES, HALF_ID_BYTES);
   }
 
-  /** The reach that the peer knows of, plus 1; 0 if the peer is missing the rumor. */
+  /**
+   * The hops that the rumor has left at the peer, as far as this node knows, plus 1; 0 if the peer is missing the
+   * rumor.
+   */
   toldOf(slot: number, column: number): number {
     return this.#known[slot * this.#width + column]! & NIBBLE;
   }
@@ -302,7 +311,7 @@ export class RumorTable<Rumor> {
     clear(this.#receivedFrom, (slot * this.#width) >> 3, ((slot + 1) * this.#width) >> 3);
   }
 
-  /** Frees the column for another peer. */
+  /** Erases what the table knows about one peer, so that another peer can reuse its column. */
   clearColumn(column: number): void {
     for (let at = column; at < this.#known.length; at += this.#width) {
       this.#known[at] = 0;
@@ -387,12 +396,12 @@ export class RumorTable<Rumor> {
   }
 }
 
-/** A plain loop, because a row is short and `set` would allocate a view of it. */
+/** Copies one rumor's row with a plain loop, because a row is short and `set` would allocate a view of it. */
 function copy<Row extends Uint8Array | Int32Array>(from: Row, at: number, into: Row, to: number, count: number): void {
   for (let i = 0; i < count; i += 1) into[to + i] = from[at + i]!;
 }
 
-/** A plain loop, because a row is short and `fill` has ten times the start-up cost. */
+/** Zeroes one rumor's row with a plain loop, because a row is short and `fill` has ten times the start-up cost. */
 function clear(bytes: Uint8Array, from: number, to: number): void {
   for (let at = from; at < to; at += 1) bytes[at] = 0;
 }

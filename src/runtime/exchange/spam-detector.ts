@@ -3,7 +3,7 @@
  * reads state that the exchange has anyway.
  *
  * An outdated version of an app refuses newer data, and must not cut itself off from all peers that have them. So a
- * refused rumor counts against a peer only if no other peer sends it: an honest peer does not forward what its own app
+ * refused rumor counts against a peer only if no other peer sends it: a correct peer does not forward what its own app
  * refuses. Once two peers send several of the same refused rumors, this node's app is assumed to be outdated until it
  * restarts. From then on, only a peer that is missing the rumors which several others send is judged. Sans-I/O.
  */
@@ -13,15 +13,22 @@ import type { TopicPeers } from './peers.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 
-/** A peer is checked each time it has sent this many records. A verdict needs as many refused rumors (our choice). */
+/**
+ * A peer is checked each time it has sent this many records. To count as a spammer, a peer must also have sent this
+ * many rumors that the app refused (our choice).
+ */
 const SAMPLE_RECORDS = 64;
 /** How many of the newest rumors a check scans (our choice: half a second's work a day, if a peer never pauses). */
 const LOOK_BACK = 1_024;
-/** If two peers both sent this many refused rumors, this node's app counts as outdated (our choice). */
+/**
+ * If a peer and another both sent this many rumors that the app refused, the app is taken to be outdated, rather than
+ * the peers to be spammers (our choice).
+ */
 const COMMON = 8;
 /**
- * Of this many records from a peer, one in eight must name a rumor that it has not named before. An honest peer needs
- * up to four records for a rumor: an Offer, the Rumor, and longer reaches.
+ * Of this many records from a peer, one in eight must name a rumor that it has not named before. Otherwise the peer
+ * counts as a spammer. A correct peer needs up to four records for a rumor: an Offer, the Rumor, and further Offers
+ * with more hops.
  */
 const REPEATS = 1_024;
 const NEWS_SHARE = 1 / 8;
@@ -43,7 +50,8 @@ export class SpamDetector {
   readonly #peers: TopicPeers;
   readonly #samples = new WeakMap<Peer, PeerSample>();
   /**
-   * For recently convicted peers, the refused rumors. Such a peer may be gone when a second peer sends the same ones.
+   * For each peer that was recently judged a spammer, the numbers of its rumors that the app refused. They are retained
+   * because that peer may be forgotten by the time a second peer sends the same rumors.
    */
   readonly #refused = new Map<string, ReadonlySet<number>>();
   #isOutdated = false;
@@ -96,7 +104,8 @@ export class SpamDetector {
       const senders = this.#otherSenders(peer, slot, number);
       if (senders > 1) others += 1;
       if (hasIt && senders > 0) common += 1;
-      // With another source, the rumor came first from a forgotten peer, which may have been this one.
+      // Count the rumor only if this peer sent it first. With another `source`, it came first from a peer that has been
+      // forgotten since, so it is unknown whether a second peer sent it.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }
     this.#isOutdated ||= common >= COMMON;

@@ -11,10 +11,13 @@ import type { RumorFrameReader } from './wire.ts';
  * because a peer can claim any size.
  */
 const wantTimeoutMs = (bytes: number): number => 1_000 + Math.min(bytes, 2 ** 20) / 1_024;
-/** For this long after a timeout, a peer is only asked in parallel with another. */
+/**
+ * For this long after a peer let a Want time out, each rumor requested from it is also requested from a second peer.
+ */
 const DISTRUST_MS = 600_000;
 /**
- * The most wanted rumors (our choice: eight full windows). Beyond it, the peer with most open offers loses its link.
+ * The maximum number of offered rumors that may be missing at once (our choice: eight full flow-control windows).
+ * Beyond it, the peer with the most offers of missing rumors is disconnected.
  */
 const MAX_WANTED = 16_384;
 
@@ -61,7 +64,7 @@ export class WantedRumors {
 
   /**
    * Stops wanting a rumor.
-   * @param number its number in the log; 0 if no peer has it any more
+   * @param number its number in the topic's log; 0 if no peer has it any more
    */
   end(wanted: Wanted, number: number): void {
     wanted.number = number;

@@ -17,7 +17,7 @@ import { HALF_ID_BYTES } from '../../base/ids.ts';
 
 /** Record kind: a rumor. Without a body, it says that the sender no longer has the rumor. */
 export const RUMOR = 1;
-/** Record kind: the sender has this rumor. If the receiver has it too, its reach may grow. */
+/** Record kind: the sender has this rumor. If the receiver has it too, the Offer may give it more hops. */
 export const OFFER = 2;
 /** Record kind: the count of rumors that the receiver missed and the sender no longer has. */
 export const LOST = 3;
@@ -36,7 +36,10 @@ export const ID_AT = 8;
 export const HEAD_BYTES = 24;
 const COUNT_BYTES = 8;
 
-/** The usual bound on a frame. The transport fragments messages above 32 KiB, and reassembly costs the receiver. */
+/**
+ * The most bytes in a frame, unless a single record is larger. The transport fragments messages above 32 KiB, and
+ * reassembly costs the receiver.
+ */
 const FRAME_BYTES = 32_000;
 const NOTHING = new Uint8Array(0);
 
@@ -145,7 +148,9 @@ export class RumorFrameWriter {
     this.#end += COUNT_BYTES;
   }
 
-  /** Appends a record of a kind above {@link ACK}. Its body must fit the frame. */
+  /**
+   * Appends an extension record, such as a Receipt: one whose kind is above {@link ACK}. Its body must fit the frame.
+   */
   other(kind: number, body: Uint8Array): void {
     this.count(kind, body.length);
     this.#bytes.set(body, this.#end);

@@ -24,19 +24,22 @@ export interface HostPort {
   readonly limits: NodeLimits;
   readonly networkId: string;
   readonly random: Random;
-  /** Signs for an agent, with the node's key. */
+  /** Signs a message on behalf of an agent, with the node's identity key. */
   sign(agent: string, message: Uint8Array): Uint8Array;
   isAdmin(peer: PeerId): boolean;
   pals(): PalsLookup;
-  /** The user's blocks and labels. Without it, no peer is blocked or labelled. */
+  /** The peers that the user has blocked, and the labels that the user gave peers. If absent, there are none. */
   readonly trust?: Trust;
-  /** `count` rumors that were pending for a pal were evicted. */
+  /** Reports that `count` rumors were evicted from a topic's log before the pal `peer` received them. */
   lost(peer: PeerId, count: number): void;
-  /** Passes a report to the agent's app, the handle that the user holds. */
+  /** Passes a report to the agent's `App`, the handle that `node.run` returned. */
   report(agent: string, report: Report): void;
-  /** The agent's app. `isFollowed` says whether anybody reads its rumor streams, and counts as true without an app. */
+  /**
+   * The handle that `node.run` returned for the agent. `isFollowed` says whether anybody subscribes to the handle's
+   * streams of rumors. It counts as true if there is no handle.
+   */
   app?(agent: string): { readonly isFollowed: boolean; changed(): void } | undefined;
-  /** An agent could not restart after a failure of the disk, and runs no more. It can be run again. */
+  /** An agent could not restart after a failure of the disk, and has stopped. `Host.run` can start it again. */
   stopped?(agent: string, error: HearsayError): void;
 }
 

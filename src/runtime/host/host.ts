@@ -57,7 +57,10 @@ export class Host {
     };
   }
 
-  /** Call this before anything runs. The host and the network depend on each other, so the constructor cannot do it. */
+  /**
+   * Gives the host its access to the network. Call this before any agent runs. The host and the network depend on each
+   * other, so the constructor cannot take these arguments.
+   */
   connect(
     peers: RemoteAgents,
     sources: ReadonlyMap<string, LocalSource> = new Map(),
@@ -134,7 +137,7 @@ export class Host {
 
   /**
    * Opens a broadcast, which has no agent.
-   * @param begin receives the values saved under the name, and returns the owner's callbacks
+   * @param begin receives the values saved under the name, and returns the callbacks for the broadcast's events
    */
   async openBroadcast(
     name: string,
@@ -154,7 +157,7 @@ export class Host {
     const over = (): void => void (this.#isDroppingRumors = false);
     this.#port.store.dropRumors(position).then((isDropped) => {
       over();
-      // The journal may have grown again meanwhile, and each turn ends by checking its size.
+      // The journal may have grown again meanwhile. Request an empty turn, since each turn ends by checking its size.
       if (isDropped) this.#turns.atEnd(() => undefined);
     }, over);
   }
@@ -191,7 +194,7 @@ export class Host {
     });
   }
 
-  /** The wire names of all running agents and open broadcasts. */
+  /** The hashed names, as used on the wire, of all running agents and open broadcasts. */
   get topics(): Iterable<string> {
     return [...this.#byTopic.keys(), ...this.#broadcasts.wireNames];
   }
@@ -234,7 +237,8 @@ export class Host {
     const open = this.#broadcasts.at(topic);
     if (open !== undefined) return open.watched(subscriber, answer);
     const running = this.#byTopic.get(topic ?? '');
-    // A missing agent and a closed path get the same answer, so that strangers do not learn which agents run.
+    // An agent that does not run and a path that is not open to peers get the same refusal, so that strangers do not
+    // learn which agents run.
     if (running === undefined || !isOpenPath(running.open, subscriber.path)) return answer('forbidden');
     this.#enqueueWatch(running, subscriber, (refused) => {
       answer(this.#reasonFor(subscriber.peer, running, refused));
@@ -278,7 +282,10 @@ export class Host {
     this.#broadcasts.palChanged(peer);
   }
 
-  /** Makes each gossiping agent review its peers after a change of blocks or labels, before any subsequent event. */
+  /**
+   * Tells each gossiping agent that the user blocked, unblocked or labelled a peer, so that it applies `hear` and
+   * `tell` again before any subsequent event.
+   */
   trustChanged(): void {
     for (const running of this.#running.values())
       if (running.rumors !== undefined)
@@ -324,7 +331,10 @@ export class Host {
     return this.#running.get(name)?.runner.hold(read) ?? read();
   }
 
-  /** Delivers a fact from the node itself, however full the queue is. Calls `done` like {@link after}. */
+  /**
+   * Delivers a fact from the node itself to an agent, however full the agent's event queue is. Calls `done` like
+   * {@link after}.
+   */
   deliver(name: string, wire: string, mark: string, data: unknown, done: () => void): void {
     const running = this.#running.get(name);
     if (running !== undefined) this.#deliverSign(running, wire, { type: 'fact', mark, data }, this.#port.our);

@@ -26,7 +26,7 @@ export interface AgentHost {
   scheduleTurn(agent: HostedAgent): void;
   /**
    * Sends an effect of a committed event.
-   * @param answering receives the facts that have no path
+   * @param answering the subscriber whose watch caused the event. It receives the facts that name no path
    */
   perform(from: HostedAgent, effect: OutgoingEffect, answering: Subscriber | undefined): void;
   /** The agent cannot restart after a failed commit, so the host must stop it. */
@@ -39,7 +39,7 @@ export class HostedAgent implements TurnTaker {
   readonly topic: string;
   readonly open: Access;
   readonly runner: AgentRunner;
-  /** `undefined` unless the agent gossips. */
+  /** Stores and floods the agent's rumors; `undefined` unless the agent gossips. */
   readonly rumors: AgentRumors | undefined;
   readonly subscriptions: Subscriptions = new Subscriptions();
   readonly watches: Watches = new Watches();
@@ -125,7 +125,10 @@ export class HostedAgent implements TurnTaker {
     });
   }
 
-  /** Fires the timers that were overdue at the start one by one, after the rumors from before the restart. */
+  /**
+   * Fires the timers that were overdue when the agent started, once the rumors from before the restart are handled.
+   * They fire one by one, so that the crash-loop guard can tell which timer crashes the process.
+   */
   async replayTimers(wires: readonly string[]): Promise<void> {
     const { name, runner, rumors } = this;
     if (rumors !== undefined) await new Promise<void>((resolve) => rumors.barrier(resolve));

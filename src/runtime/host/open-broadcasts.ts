@@ -22,13 +22,13 @@ export interface OverlayMembership {
    */
   join(name: string, role: 'member', changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
   /**
-   * Hints that a connected peer is in the topic.
+   * Hints that a connected peer is in the topic, so that this node can join the overlay through that peer.
    * @param topic the topic's wire name
    */
   memberAt?(topic: string, peer: PeerId): void;
-  /** Drops this neighbour, so that another peer can take its slot. */
+  /** Drops this neighbour, so that another peer can take its place in the overlay's active view. */
   dismiss(name: string, peer: PeerId): void;
-  /** Drops the first of these neighbours that occupies a slot which another peer could use. */
+  /** Drops the first of these neighbours whose place in the overlay's active view another peer could take. */
   replaceOne(name: string, peers: readonly PeerId[]): void;
 }
 

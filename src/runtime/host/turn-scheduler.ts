@@ -7,11 +7,11 @@ import { takeTurn } from '../../base/util/turn-end.ts';
 
 /** A participant in a turn: an agent, or a broadcast, which only sends. */
 export interface TurnTaker {
-  /** Phase 1: handles queued events. */
+  /** Phase 1 of a turn: handles queued events. */
   work?(): void;
-  /** Phase 2: appends changes to the store. */
+  /** Phase 2 of a turn: appends changes to the journal. */
   write?(): void;
-  /** Phase 3: sends the messages that are now on disk. */
+  /** Phase 3 of a turn: sends the messages that are now on disk. */
   serve(): void;
 }
 

@@ -14,7 +14,7 @@ export interface BowlsPort extends AgentStatePort {
   isAdmin(peer: PeerId): boolean;
   seen(id: RumorId): Seen | undefined;
   tellers(id: RumorId): readonly PeerId[];
-  /** Whether anybody reads the app's rumor streams: `Bowl.isFollowed`. */
+  /** Whether the app subscribes to the streams that report single rumors. Handlers see this as `Bowl.isFollowed`. */
   isFollowed(): boolean;
 }
 

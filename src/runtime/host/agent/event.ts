@@ -16,7 +16,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
   | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number }
   | { readonly handler: 'onWatch'; readonly path: string; readonly subscriber: Subscriber }
   | { readonly handler: 'onLeave'; readonly path: string; readonly subscriber: Subscriber }
-  /** `watch` is the subscription that produced the sign. */
+  /** A sign is a reply to the agent's poke or watch: an ack, a fact or a kick. `watch` is its subscription, if any. */
   | {
       readonly handler: 'onAgent';
       readonly wire: string;
@@ -25,9 +25,9 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly watch?: Watch;
     }
   /**
-   * `from` is the sender, if it is known. `run` is the agent's run when the rumor was queued. `done` is called once the
-   * agent has handled the rumor, before the commit; `isStuck` means that a wrapped object's log has no room for the
-   * call.
+   * A received rumor. `from` is the sender, if it is known. `run` identifies the agent's incarnation when the rumor was
+   * queued, and changes at each restart. `done` is called once the agent has handled the rumor, before the commit;
+   * `isStuck` means that the rumor is a method call on a logged object, whose call log is full.
    */
   | {
       readonly handler: 'onRumor';
@@ -50,7 +50,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
   | { readonly handler: 'barrier'; readonly holds?: true }
 );
 
-/** An event whose handler has returned. Its messages leave after the commit. */
+/** An event whose handler has returned. The pokes and facts that it caused are sent after its changes are on disk. */
 export interface EndedEvent {
   readonly event: AgentInput;
   readonly result: Transaction;
@@ -104,7 +104,7 @@ export function handlerOf(event: AgentInput): string {
   return event.handler === 'emission' ? event.of : event.handler === 'onRumor' ? 'onAgent' : event.handler;
 }
 
-/** The subscriber that receives those facts of the event which have no path. */
+/** The subscriber whose watch caused the event. A fact that the handler gives without a path goes to it alone. */
 export function subscriberOf(event: AgentInput): Subscriber | undefined {
   return event.handler === 'onWatch' || event.handler === 'emission' ? event.subscriber : undefined;
 }

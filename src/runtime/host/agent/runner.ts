@@ -32,7 +32,7 @@ import { Streams } from './streams.ts';
 
 /** The runner's callbacks into the host. All are synchronous, and only `publish` may throw. */
 export interface RunnerPort extends BowlsPort {
-  /** Called just before the agent handles this subscriber's watch. */
+  /** Registers a new subscriber just before the agent's `onWatch` runs, so that it misses no later fact or rumor. */
   admit(subscriber: Subscriber): void;
   /** Requests a turn, in which {@link AgentRunner.work} is called. */
   scheduleTurn(): void;
@@ -45,12 +45,12 @@ export interface RunnerPort extends BowlsPort {
   withdraw(rumors: readonly PublishEffect[]): void;
   /**
    * Sends an effect of a committed event.
-   * @param answering receives the facts that have no path
+   * @param answering the subscriber whose watch caused the event. It receives the facts that name no path
    */
   perform(effect: OutgoingEffect, answering: Subscriber | undefined): void;
   report(report: Report): void;
   started(): void;
-  /** An event was committed. It is called for at least one event of each commit. */
+  /** Signals that the agent's state may have changed. Called at least once for each commit, if not for each event. */
   changed(): void;
   /** The agent restarts after a failed commit, so its watches and subscriptions end. {@link started} follows. */
   restarted(): void;
@@ -62,7 +62,7 @@ export interface RunnerPort extends BowlsPort {
 
 /** The time slice of an agent, after which sockets, timers and other agents get their turn (our choice). */
 const TURN_MS = 10;
-/** The least time that an event is charged, so that a turn has at most 256 events. */
+/** The least time that an event uses up of the agent's time slice, so that a turn has at most 256 events. */
 const LEAST_EVENT_MS: number = TURN_MS / 256;
 /** The delay before a restart after a failed commit (our choice). */
 const RESTART_DELAY_MS = 1_000;
@@ -76,10 +76,13 @@ export class AgentRunner {
   readonly #streams: Streams = new Streams();
   readonly #pause: Pause;
   readonly #bowls: Bowls;
-  /** The identity of the current run, replaced at each restart. Events and subscribers of other runs are ignored. */
+  /**
+   * A token for the agent's current incarnation (run), replaced at each restart. Events and subscribers of earlier runs
+   * are ignored.
+   */
   #run: object = {};
   #stopped = false;
-  /** The barrier of an active {@link hold}. While it is set, no event is handled. */
+  /** The barrier event with which {@link hold} has suspended the agent. While it is set, no event is handled. */
   #held: AgentInput | undefined;
   /** The remainder of this turn's time slice. */
   #budgetMs = 0;
@@ -103,7 +106,10 @@ export class AgentRunner {
     this.#bowls = new Bowls(name, port, (effects, handler) => this.#state.check(effects, handler));
   }
 
-  /** Queues the first event. @returns the timers that were due before the process started, for {@link replayTimer} */
+  /**
+   * Queues `onInit`, or `onLoad` if the agent has saved state. @returns the timers that were due before the process
+   * started, for {@link replayTimer}
+   */
   start(state: SavedAgent | undefined, answer: EventCallback): readonly string[] {
     return this.#start(state, answer, true);
   }
@@ -249,8 +255,8 @@ export class AgentRunner {
   }
 
   /**
-   * Whether a queued event still applies. It is stale if its watch was left, its timer replaced, its subscriber is gone
-   * or was never accepted, or its run is over.
+   * Whether a queued event still applies. It is stale if the agent has left its watch or replaced its timer, if its
+   * subscriber is gone or was never accepted, or if the agent has restarted since a rumor was queued.
    */
   #isCurrent(event: AgentInput): boolean {
     switch (event.handler) {
@@ -283,7 +289,7 @@ export class AgentRunner {
     } catch (error) {
       return this.#finishFailed(event, error);
     }
-    // A foreign promise may throw synchronously.
+    // Wrap the result in a native promise, because the `then` of another library's promise may throw synchronously.
     if (isPromise(effects)) return this.#waitFor(event, Promise.resolve(effects));
     if (!isStream(effects)) return this.#complete(event, effects);
     this.#finish(event, NOTHING);
@@ -359,7 +365,8 @@ export class AgentRunner {
   #finishFailed(event: AgentInput, error: unknown): void {
     const failure = agentFailed(this.name, handlerOf(event), error);
     const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
-    // A wrapped object needs every call, so a call that its log has no room for must not count as seen.
+    // A replicated object needs every method call. If its call log is full, the rumor that carries the call must not
+    // count as handled, so that it is delivered again after a restart.
     if (event.handler === 'onRumor' && this.agent.wrapped !== undefined && isFull) event.done(true);
     else this.#finish(event, NOTHING, failure);
     if (event.handler === 'onInit' || event.handler === 'onLoad') return;
@@ -425,7 +432,8 @@ export class AgentRunner {
   }
 
   #load(state: SavedAgent | undefined): void {
-    // A peek since the failure may have started a wrapper on values that were never saved.
+    // Take a new run token: since the failed commit, a `peek` may have made a wrapper such as `withGossip` build its
+    // state for the old token, from values that never reached the disk.
     const run = {};
     this.#run = run;
     this.#state.reload(state);
@@ -452,7 +460,10 @@ export class AgentRunner {
     }
   }
 
-  /** Calls `onFail` before the next event, which must not rely on the dropped effects. */
+  /**
+   * Reports a handler's failure, and queues `onFail` ahead of all other events, so that the agent learns first that the
+   * handler's effects were dropped.
+   */
   #fail(handler: string, src: PeerId, error: unknown): void {
     const failure = agentFailed(this.name, handler, error);
     this.#report('failed', src, failure);

@@ -38,7 +38,7 @@ export class Streams {
         }),
       );
     } catch (error) {
-      // A foreign Observable may throw here, where rxjs calls `error`.
+      // An Observable of another library may throw from `subscribe`, whereas one of RxJS calls `error`.
       failed(error);
     }
     subscriber?.onEnd(end);

@@ -7,7 +7,7 @@ export class AckBarrier {
   readonly #exchange: Exchange<RelayTerms>;
   readonly #last: number;
   readonly #nudge: (peer: PeerId) => void;
-  /** Each subscriber's count of sent records when it was last nudged. */
+  /** How many records each subscriber had been sent when it was last asked to acknowledge at once. */
   readonly #nudged = new Map<Peer, number>();
   readonly done: () => void;
 
@@ -25,7 +25,7 @@ export class AckBarrier {
   }
 
   /**
-   * Nudges the subscribers that are behind. Call it after each turn.
+   * Asks the subscribers with unacknowledged rumors to acknowledge at once. Call this after each turn.
    * @returns whether all rumors are acknowledged
    */
   advance(): boolean {

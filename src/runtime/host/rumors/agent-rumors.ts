@@ -29,17 +29,20 @@ import { readLog } from './read-log.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
 
-/** The most rumors in a log (our choice). */
+/** The most rumors in one topic's log (our choice). */
 const MAX_RUMORS = 16_384;
-/** With backpressure, the rumors that may wait for the agent. The rest of the log holds the windows of seven peers. */
+/**
+ * For a replicated object, the most rumors that may wait for the agent before this node stops acknowledging. The rest
+ * of the topic's log has room for the full flow-control windows of seven peers.
+ */
 const MAX_UNHANDED: number = MAX_RUMORS / 8;
 /** The most bytes of a log's rumors that are cached in RAM (our choice). Older rumors are read from disk. */
 const MAX_BYTES: number = 8 * 1024 * 1024;
 /** The delay before a failed write is retried (our choice). */
 const RETRY_MS = 1_000;
 /**
- * When the journal is truncated, one agent may copy forward this share of `limits.maxPayloadWindowBytes` for its pals
- * (our choice).
+ * When the journal is truncated, one agent may copy rumors that are still needed to the journal's end, up to this share
+ * of `limits.maxPayloadWindowBytes` (our choice).
  */
 const RETAINED_SHARE = 1 / 16;
 /**
@@ -48,11 +51,14 @@ const RETAINED_SHARE = 1 / 16;
  */
 const CHECKPOINT_AT_REST = 512;
 /**
- * A running agent writes a checkpoint after this many rumors, which bounds the replay after a crash (our choice: 26
- * bytes for each rumor).
+ * A running agent writes a checkpoint after this many rumors, which bounds the replay after a crash (our choice:
+ * checkpoints then cost 26 bytes of the journal for each rumor).
  */
 const CHECKPOINT_EVERY: number = 2 * MAX_RUMORS;
-/** A checkpoint of more than this share of `limits.maxPayloadWindowBytes` would push rumors out (our choice). */
+/**
+ * A checkpoint larger than this share of `limits.maxPayloadWindowBytes` is not written, because it would push rumors
+ * out of the journal (our choice).
+ */
 const CHECKPOINT_SHARE = 1 / 32;
 
 /**
@@ -75,7 +81,7 @@ export class AgentRumors {
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
   readonly #flushes = new Set<AckBarrier>();
   readonly #disconnected = new DisconnectedSubscribers();
-  /** The position in the log at which each subscription begins. */
+  /** For each subscriber, the rumor number after which its subscription begins. Set by {@link admit}. */
   readonly #greetedTo = new WeakMap<Subscriber, number>();
   #savedHanded = 0;
   #isWriting = false;
@@ -104,7 +110,7 @@ export class AgentRumors {
     this.#exchangePort.exchange = this.#exchange;
   }
 
-  /** Recovers the agent's log from the journal. Call it before any other method. */
+  /** Recovers the agent's log of rumors from the journal. Call it before any other method. */
   async load(name: string, state: SavedAgent | undefined): Promise<void> {
     if (!this.#port.keepsRumors) return;
     await readLog(this.#port.store, name, this.#exchange);
@@ -140,7 +146,7 @@ export class AgentRumors {
 
   stop(): void {
     this.#isReady = false;
-    // Otherwise a write that fails now would be retried for ever, and keep the process alive.
+    // Stop the timer first, or a write that fails now would be retried for ever, and keep the process alive.
     this.#alarm.stop();
     if (this.#checkpoint(CHECKPOINT_AT_REST)) this.write();
     for (const { done } of this.#barriers.splice(0)) done();
@@ -148,7 +154,7 @@ export class AgentRumors {
   }
 
   /**
-   * Calls `done` once all connected subscribers have acknowledged the rumors that are in the log now.
+   * Calls `done` once all connected subscribers have acknowledged the rumors that are in the topic's log now.
    * @param nudge sends a barrier to the peer, which then acknowledges at once
    * @returns a function that ends the wait. It returns the count of unacknowledged rumors for each subscriber,
    *   including those whose link broke recently
@@ -164,7 +170,10 @@ export class AgentRumors {
       ]);
   }
 
-  /** Calls back once the agent has handled every rumor that is in the log now. Their Acks leave without delay. */
+  /**
+   * Calls back once the agent has handled every rumor that is in the topic's log now. The Acks for those rumors are
+   * sent without the usual delay.
+   */
   barrier(done: () => void): void {
     if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();
     const number = this.#exchange.last;
@@ -172,7 +181,7 @@ export class AgentRumors {
     else this.#barriers.push({ number, done });
   }
 
-  // Called for the agent.
+  // The methods below serve the agent: they perform its effects and answer its queries.
 
   /** @throws HearsayError `HEARSAY_OVERLOADED` when too much waits for the disk; then none is published */
   publish(rumors: readonly PublishEffect[]): void {
@@ -184,7 +193,7 @@ export class AgentRumors {
         const peer = from === undefined ? undefined : this.#exchange.known(from);
         const by = peer ?? (had && from === undefined ? 'us' : 'somebody');
         if (this.#exchange.publish(halfOf(id), body, hops + 1, by, isHidden, nowMs)) published.push(rumor);
-        // Return the pooled buffer: the log has its own copy of the body.
+        // Return the pooled buffer: the topic's log has its own copy of the body.
         giveBack(body.buffer);
       }
     } catch (error) {
@@ -242,7 +251,7 @@ export class AgentRumors {
   // Diagnostics.
 
   /**
-   * The route of a rumor through this node; `undefined` if it is not in the log.
+   * Which peer sent a rumor, and which peers have it; `undefined` if the rumor is not in the topic's log.
    * @param id at least the first 32 hex digits of the rumor id
    */
   routeOf(id: string): RumorRoute | undefined {
@@ -254,7 +263,9 @@ export class AgentRumors {
     return waitingFor(this.#exchange.peers);
   }
 
-  /** Sets a callback for each step of each rumor. `undefined` turns tracing off. */
+  /**
+   * Sets a callback that is called whenever a rumor is received, sent or acknowledged. `undefined` turns tracing off.
+   */
   trace(show: ((step: Trace) => void) | undefined): void {
     this.#exchange.trace =
       show &&
@@ -270,7 +281,7 @@ export class AgentRumors {
     return metricsOf(this.#exchange.peers);
   }
 
-  // Called for peers.
+  // The methods below handle changes of peers and of their subscriptions, and their frames.
 
   /** Notes that the user added or dropped the peer as a pal. */
   setPal(peer: PeerId, isPal: boolean): void {
@@ -278,9 +289,9 @@ export class AgentRumors {
   }
 
   /**
-   * Fixes the start of a subscription just before the agent greets the subscriber, since the log grows until that event
-   * is on disk. A pal also receives the rumors that still wait for the agent. A stranger does not, because they may be
-   * private.
+   * Records after which rumor a subscription begins, just before the agent's `onWatch` runs, since more rumors may
+   * arrive until that event is on disk. A pal also receives the rumors that still wait for the agent. Any other peer
+   * does not, because they may be private.
    */
   admit(subscriber: Subscriber): void {
     const exchange = this.#exchange;
@@ -333,7 +344,7 @@ export class AgentRumors {
 
   /**
    * Processes a frame of rumors.
-   * @throws RangeError for a frame that no honest peer sends, or if there is no room for its rumors
+   * @throws RangeError for a frame that violates the wire protocol, or if there is no room for its rumors
    */
   receive(id: PeerId, frame: Uint8Array): void {
     const peer = this.#exchange.known(id);
@@ -349,9 +360,9 @@ export class AgentRumors {
     return this.#exchange.peer(id, this.#port.isTarget(id));
   }
 
-  // Called in each turn.
+  // The methods below run in each turn of the event loop.
 
-  /** Appends the log's new entries and the agent's cursor to the store. */
+  /** Appends the topic's new entries, and the agent's cursor in the topic's log, to the journal. */
   write(): void {
     const { handed } = this.#exchange;
     const rumors = this.#exchange.record();
@@ -360,7 +371,7 @@ export class AgentRumors {
     if (rumors.length === 0 && !isHandedOn) return;
     const { name } = this.#port.runner;
     if (rumors.length > 0) {
-      // After a failure the same parts are written again, and nothing newer.
+      // The retry of a failed write repeats the same entries and nothing newer, so it cannot complete the copying.
       if (this.#copyForward?.state === 'copying' && this.#copyForward.numbers.length === 0 && !this.#hasFailed)
         this.#copyForward.state = 'writing';
       this.#isWriting = true;
@@ -375,7 +386,10 @@ export class AgentRumors {
     );
   }
 
-  /** For rumors that are not stored: they leave once the events that published them are on disk. */
+  /**
+   * Stands in for the write if the agent stores no rumors: new rumors are sent once the events that published them are
+   * on disk.
+   */
   #passThrough(isNew: boolean): void {
     if (!isNew) return;
     this.#isWriting = true;
@@ -393,7 +407,8 @@ export class AgentRumors {
         this.#copyForward.state = 'done';
         this.#port.scheduleTurn();
       }
-      // Serve at once, so that an event in the same write completes with the recipients of its rumor known.
+      // Send at once, so that the recipients of a rumor are known when the event that published it, which shares this
+      // write, completes.
       this.serve();
     } else {
       this.#exchange.failed();
@@ -432,7 +447,7 @@ export class AgentRumors {
   #complete({ type, rumor }: PublishedReport): Report {
     const sent: PeerId[] = [];
     const refused = [...rumor.refused];
-    // With `pass` on, the rumor may not be in the log yet, because it leaves after a delay.
+    // With proxy passing, the rumor may not be in the topic's log yet, because it leaves after a delay.
     const peers = this.routeOf(rumor.id)?.peers ?? (rumor.known ? [] : this.waitingFor());
     for (const { peer, state } of peers) {
       if (state === 'sent' || state === 'has') sent.push(peer);
@@ -442,7 +457,7 @@ export class AgentRumors {
   }
 
   /**
-   * Copies forward the rumors that pals or the agent still need from the journal before `position`.
+   * Copies the rumors before `position` that pals or the agent still need to the end of the journal.
    * @returns whether the copies are on disk, so that the journal can be truncated
    */
   saveBefore(position: number): boolean {
@@ -464,7 +479,7 @@ export class AgentRumors {
 
 const half = new Uint8Array(HALF_ID_BYTES);
 
-/** The first half of a rumor id, as frames and the log use it. The next call overwrites the result. */
+/** The first half of a rumor id, as frames and the topic's log use it. The next call overwrites the result. */
 function halfOf(id: string): Uint8Array {
   writeHex(id, half, 0, HALF_ID_BYTES);
   return half;

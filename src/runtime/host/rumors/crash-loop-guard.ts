@@ -21,7 +21,7 @@ export class CrashLoopGuard {
   readonly #store: Pick<Store, 'readMeta' | 'writeMeta' | 'flush'>;
   readonly #noteKey: string;
   #note: Promise<Note | undefined> | undefined;
-  /** The item in progress, with the counter that a clean stop writes back. */
+  /** The rumor or timer being delivered, with its crash count from before the delivery. A clean stop restores it. */
   #current: Note | undefined;
   #isStopped = false;
 
@@ -31,7 +31,7 @@ export class CrashLoopGuard {
   }
 
   /**
-   * Delivers one item under the guard.
+   * Delivers one item, a rumor or a timer, after incrementing its crash counter on disk.
    * @param key identifies the item, also across restarts
    * @param handOver delivers the item, and calls back when its event is over
    * @param setAside called instead of `handOver` if the item has crashed too many processes
@@ -39,7 +39,7 @@ export class CrashLoopGuard {
   async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
-    // An item without a counter starts at 1: a process has already ended during or before its delivery.
+    // A rumor or timer without a crash counter starts at 1: a process has already ended during or before its delivery.
     const crashes = note?.key === key ? note.crashes : 1;
     if (crashes >= MAX_CRASHES) return setAside(crashes);
     this.#current = { key, crashes };
@@ -49,13 +49,13 @@ export class CrashLoopGuard {
     this.#current = undefined;
   }
 
-  /** Notes a clean stop, which must not count as a crash for the item in progress. */
+  /** Notes a clean stop, which must not count as a crash for the rumor or timer that is being delivered. */
   stop(): void {
     this.#isStopped = true;
     if (this.#current !== undefined) this.#write(this.#current);
   }
 
-  /** Clears the counter on disk, once no item is left to deliver. */
+  /** Clears the crash counter on disk, once no rumor or timer from before the restart is left to deliver. */
   end(): void {
     if (this.#note !== undefined && !this.#isStopped) this.#store.writeMeta(this.#noteKey, new Uint8Array(0));
   }

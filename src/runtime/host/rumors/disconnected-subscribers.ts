@@ -2,7 +2,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 
-/** How long a subscriber is remembered, in ms, and how many are at most (our choice). */
+/** How long a disconnected subscriber is remembered, in ms, and the most that are remembered at once (our choice). */
 const RECENT_MS = 60_000;
 const MAX_PEERS = 64;
 

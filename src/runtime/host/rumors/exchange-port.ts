@@ -23,15 +23,15 @@ export interface AgentRumorsPort {
   readonly offerFromBytes: number;
   /** Requests a turn for the agent. */
   scheduleTurn(): void;
-  /** Whether the peer gets a durable subscription, as a pal that the user added. */
+  /** Whether rumors are retained for the peer while it is offline, which holds for a pal that the user added. */
   isTarget(peer: PeerId): boolean;
-  /** `count` rumors that were pending for a pal were evicted. */
+  /** Reports that `count` rumors were evicted from the topic's log before the pal `peer` received them. */
   lost(peer: PeerId, count: number): void;
-  /** The peer has too many open offers, and must be disconnected. */
+  /** The peer has offered too many rumors that have not arrived yet, and must be disconnected. */
   tooManyOffers(peer: PeerId): void;
-  /** Most of the peer's recent traffic is spam. */
+  /** Reports that most of the peer's recent traffic is spam, so that the overlay drops the peer. */
   useless(peer: PeerId): void;
-  /** These neighbours forward almost nothing. The oldest comes first. */
+  /** Reports neighbours that forward almost nothing, longest-known first, so that the overlay can replace one. */
   silent(peers: readonly PeerId[]): void;
   /** Whether anybody reads the recipients of published rumors. Listing them costs a pass over all peers. */
   isFollowed(): boolean;
@@ -46,8 +46,8 @@ export class ExchangePort implements ExchangeIo<ReadRumor> {
   /** Rumors up to this number arrived before this process began, and are delivered through the crash-loop guard. */
   replayUntil = 0;
   /**
-   * A wrapped object's log had no room for the last delivered rumor. That rumor and all subsequent ones wait for the
-   * next start, in the journal or at their senders.
+   * A logged object's call log had no room for the call in the last delivered rumor. That rumor and all subsequent ones
+   * wait for the next start, in the journal or at their senders.
    */
   isStuck = false;
   readonly #port: AgentRumorsPort;
@@ -114,7 +114,7 @@ export class ExchangePort implements ExchangeIo<ReadRumor> {
 
   #stuck(): void {
     this.isStuck = true;
-    // The rumor stays undelivered, but it has not crashed the process.
+    // Clear the crash counter: the rumor stays undelivered, but it has not crashed the process.
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });

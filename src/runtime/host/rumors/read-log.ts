@@ -4,10 +4,13 @@ import { CHECKPOINT_HEAD } from '../../exchange/journal-entries.ts';
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
 import type { RumorPart, Store } from '../../../store/store.ts';
 
-/** Parts that are read in one turn of the event loop. Our choice: about a millisecond. */
+/**
+ * The most parts (one turn's journal entries each) that recovery replays before it yields to the event loop (our
+ * choice: about a millisecond of work).
+ */
 const PARTS_AT_ONCE = 256;
 
-/** Without a usable checkpoint, all parts are replayed. */
+/** Rebuilds an agent's log of rumors from the journal. Without a usable checkpoint, all its entries are replayed. */
 export async function readLog(store: Store, agent: string, exchange: Exchange<RelayTerms>): Promise<void> {
   const parts = await store.findRumors(agent);
   const read = ({ position, length }: RumorPart): Promise<Uint8Array | undefined> =>

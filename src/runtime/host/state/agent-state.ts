@@ -32,7 +32,7 @@ export class AgentState {
 
   /**
    * @param fire called when a timer is due. Ask {@link wake} before waking the agent.
-   * @param ended see {@link Commits}
+   * @param ended called for each event once its commit has succeeded or failed. See {@link Commits}
    */
   constructor(
     name: string,
@@ -64,8 +64,8 @@ export class AgentState {
   }
 
   /**
-   * Checks an event's effects and turns them into a transaction. Wrappers bound their own values and timers, so those
-   * never make an event fail here.
+   * Checks an event's effects and turns them into a transaction. Wrappers such as `withGossip` enforce their own bounds
+   * on the values and timers that they add, so those never make an event fail here.
    * @throws HearsayError if one effect is invalid or breaks a limit. Then none is performed.
    */
   checked(emission: Exclude<Emission, Deferred>, handler: string): Transaction {
@@ -101,7 +101,7 @@ export class AgentState {
     this.#commits.commit(ended);
   }
 
-  /** Appends this turn's changes to the store. */
+  /** Appends this turn's changes to the journal. */
   write(): void {
     this.#commits.write();
   }

@@ -105,7 +105,10 @@ const RULE_LISTS: ReadonlyMap<string, readonly (readonly [field: string, rule: F
   Object.entries(RULES).map(([type, rules]) => [type, Object.entries(rules)]),
 );
 
-/** @returns the end of "effects whose …"; `undefined` for a valid effect */
+/**
+ * @returns the rule that the effect breaks, worded to complete the error's "effects whose …"; `undefined` for a valid
+ *   effect
+ */
 function faultOf(effect: Effect): string | undefined {
   const rules = typeof effect === 'object' && effect !== null ? RULE_LISTS.get(effect.type) : undefined;
   if (rules === undefined) return `\`type\` is one of ${TYPES.join(', ')}`;

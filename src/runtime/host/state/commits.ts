@@ -9,7 +9,10 @@ import type { AgentInput, EndedEvent } from '../agent/event.ts';
 
 /** The events of one turn, and what they change. */
 interface Batch {
-  /** The events that have a callback or outgoing effects, and the first event of each run. */
+  /**
+   * The events to complete once the batch is on disk: those with a callback or outgoing effects, and the first one of
+   * each incarnation (run) of the agent.
+   */
   readonly events: EndedEvent[];
   /** The number of all events in the batch, including those that `events` omits. */
   count: number;
@@ -31,7 +34,7 @@ export class Commits {
   readonly #report: (report: CountReport) => void;
   /** The batch that collects events until the next {@link write}. */
   #open: Batch | undefined;
-  /** The batches that were appended to the store and are not on disk yet, in order. */
+  /** The batches that were appended to the journal and are not on disk yet, in order. */
   readonly #written: Batch[] = [];
   #bytes = 0;
   /** The number of events that wait for the disk. */
@@ -99,12 +102,13 @@ export class Commits {
   }
 
   #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: EndedEvent): boolean {
-    // The very first event is committed even without changes, so that the next start calls `onLoad`.
+    // `onInit` is committed even without changes, so that the next start calls `onLoad`. `onWake` always deletes its
+    // timer.
     if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
     return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
   }
 
-  /** Appends the open batch to the store. */
+  /** Appends the changes of the events collected since the last call to the journal, as one batch. */
   write(): void {
     if (this.#open === undefined) return;
     const { saves, timers, remember } = this.#open;
@@ -113,7 +117,7 @@ export class Commits {
     this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
   }
 
-  /** Completes the oldest batch, since the store answers in the order of the appends. */
+  /** Completes the oldest batch, since the journal completes writes in the order of the appends. */
   readonly #done = (error?: Error): void => {
     const { events, bytes, count: all, counted } = this.#written.shift()!;
     this.#bytes -= bytes;

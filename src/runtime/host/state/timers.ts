@@ -19,12 +19,15 @@ export class Timers {
     this.#fire = fire;
   }
 
-  /** The number of waiting timers, without those on reserved wires: wrappers bound their own. */
+  /**
+   * The number of waiting timers, without those on reserved wires (`/~/`): they belong to wrappers such as
+   * `withGossip`, which enforce their own bounds.
+   */
   get size(): number {
     return this.#size;
   }
 
-  /** All waiting timers, as changes for the store. */
+  /** All waiting timers, as changes to write to the journal. */
   get changes(): readonly TimerChange[] {
     return [...this.#waiting].map(([wire, { atMs }]) => ({ wire, atMs }));
   }

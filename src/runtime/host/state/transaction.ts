@@ -17,7 +17,7 @@ export interface Transaction {
   readonly publish: readonly PublishEffect[];
   readonly later: readonly LaterEffect[];
   readonly counted: readonly CountReport[];
-  /** The reason, if the agent refused. Then the event has no other effects. */
+  /** The reason, if the agent refused the poke or watch. Then the event has no other effects. */
   readonly refused: string | undefined;
 }
 
@@ -109,9 +109,9 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
 }
 
 /**
- * Appends an entry, to the same list or to a new one. Lists of up to three entries get no spare capacity, since
- * thousands of events wait for the disk with one entry in each list. `push` and spreads reserve room for 16 more
- * (measured: 198 bytes against 62).
+ * Appends an element, and returns the list, which may be a new array. Lists of up to three elements get no spare
+ * capacity, since thousands of events wait for the disk with one element in each list. `push` and spreads reserve room
+ * for 16 more (measured: 198 bytes against 62).
  */
 export function appended<T>(list: readonly T[], next: T): readonly T[] {
   if (list.length === 0) return [next];

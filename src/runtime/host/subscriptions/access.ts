@@ -10,11 +10,11 @@ export interface Access {
   readonly maxPokeBytes: number;
 }
 
-/** The agents that every node runs, so their refusals reveal nothing. */
+/** The agents that every node runs, so their refusal reasons cannot reveal which apps a node runs. */
 const ALWAYS_RUNNING: readonly string[] = ['carrier', 'pals'];
 /** The bound on a poke to an agent in `ALWAYS_RUNNING`. The longest valid one has about 130 bytes. */
 const MAX_OWN_POKE_BYTES = 256;
-/** Reasons that would reveal that an agent runs. */
+/** Refusal reasons that would reveal that an agent runs. A peer that is not a pal gets `forbidden` instead. */
 const REVEALING: readonly string[] = ['failed', 'gossip-forbidden', 'gossip-rejected', 'not-open', 'overloaded'];
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` if `open` does not hold lists of strings */

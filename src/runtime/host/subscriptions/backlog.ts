@@ -3,7 +3,7 @@
  */
 import type { OutgoingFact } from './outgoing-fact.ts';
 
-/** RAM for a waiting fact beside its payload: about 500 bytes (measured). */
+/** The memory that a queued fact takes in addition to its payload: about 500 bytes (measured). */
 const BYTES_EACH = 512;
 
 export class FactBacklog {

@@ -38,14 +38,17 @@ export class Subscriber {
   #waiting: OutgoingFact[] = [];
   #endings: ((how: Ending) => void)[] = [];
   #ending: Ending = 'left';
-  /** The run of the agent that accepted the subscription. Only that run receives its `onLeave`. */
+  /** The incarnation (run) of the agent that accepted the subscription. After a restart, `onLeave` is not called. */
   acceptedBy: object | undefined;
   /** Receives the subscriber's frames of Acks and Wants. */
   receipts: (frame: Uint8Array) => void = () => undefined;
   /** Called when the link has room again. */
   onDrained: () => void = () => undefined;
 
-  /** @param backlog needed if the sink can answer `slow-reader` */
+  /**
+   * @param backlog the byte budget for facts that wait while the link is full. Needed if `sink.fact` can return
+   *   `slow-reader`
+   */
   constructor(peer: PeerId, path: string, sink: FactSink, backlog: FactBacklog = new FactBacklog(0)) {
     this.peer = peer;
     this.path = path;

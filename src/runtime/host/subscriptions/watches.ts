@@ -4,10 +4,12 @@ import type { PeerId } from '../../../base/ids.ts';
 /** One outgoing subscription. It lasts until the agent leaves it, or has handled its kick. */
 export interface Watch {
   readonly path: string;
-  /** The last answer was a refusal. An acceptance may still follow. */
+  /** The watched agent's last answer was a refusal. An acceptance may still follow. */
   refused: boolean;
   kicked: boolean;
-  /** The agent left the subscription, so it receives no more of its signs, not even those already queued. */
+  /**
+   * The agent left the subscription, so it receives no more of its acks, facts or kicks, not even those already queued.
+   */
   left: boolean;
   /** Ends the subscription at the watched agent. */
   end(): void;
