@@ -3,7 +3,10 @@ import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base
 import type { StaticSettings } from './effects/route-effects.ts';
 import type { CheckedObject } from './object/options.ts';
 
-/** One run of a wrapped app, from a start to the next stop or restart: the handlers that every audience implements. */
+/**
+ * One run of a wrapped app, from a start to the next stop or restart: the handlers that both kinds of run implement,
+ * among friends (`GossipRun`) and in a group.
+ */
 export interface WrappedRun {
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects;
   poke(command: MarkedData, bowl: Bowl): Effects;
@@ -23,5 +26,8 @@ export interface Wrapped {
   readonly target: CheckedObject | undefined;
 }
 
-/** Factories that replace the default `GossipRun`. The key is `bowl.run`, which other wrappers leave unchanged. */
+/**
+ * For each app that runs in a group, the factory of the run that replaces the default `GossipRun`. The map's key is
+ * `bowl.run`, the token of the agent's incarnation, which other wrappers leave unchanged.
+ */
 export const audiences: WeakMap<object, (wrapped: Wrapped) => WrappedRun> = new WeakMap();

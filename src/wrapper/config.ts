@@ -79,7 +79,7 @@ export function gossipConfig(given: unknown, maxHops: number, hopsToPass: number
 /**
  * Validates a change of the config. Fields that are missing or `undefined` stay out of the result.
  * @param current the config to change
- * @param code the config given in code, whose `hops` apply to messages that leave a stem
+ * @param code the config given in code, whose `hops` apply to this node's messages under `pass: 'stem'`
  * @param hopsToPass the least `hops` with which `pass` may be on
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value
  */
@@ -210,7 +210,10 @@ function ruleBroken(field: string, value: unknown, maxHops: number): string | un
   }
 }
 
-/** Returns the label if the value is exactly `{ label }`. An unknown second field might narrow the audience. */
+/**
+ * Returns the label if the value is exactly `{ label }`. Any other field makes the value invalid, because a newer
+ * release might use that field to narrow the set of peers.
+ */
 function labelOf(value: unknown): string | undefined {
   const label = fieldOf(value, 'label');
   return isName(label) && Object.keys(value as object).length === 1 ? label : undefined;

@@ -30,10 +30,13 @@ export function readConfig(bowl: Bowl): GossipConfig {
   });
 }
 
-/** The config reader of each run. The key is `bowl.run`, because wrappers copy the bowl but leave its `run` alone. */
+/**
+ * For each incarnation of an agent, the function that reads its config. The map's key is the token `bowl.run`, because
+ * wrappers copy the bowl but leave its `run` alone.
+ */
 const readers = new WeakMap<object, () => GossipConfig>();
 
-/** Lets {@link readConfig} answer for a run. */
+/** Registers the function that {@link readConfig} calls for the agent whose `bowl.run` is `run`. */
 export function provideConfig(run: object, read: () => GossipConfig): void {
   readers.set(run, read);
 }

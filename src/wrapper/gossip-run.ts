@@ -50,7 +50,10 @@ type Fact = Extract<Sign, { type: 'fact' }>;
 
 const NO_EFFECTS: readonly Effect[] = [];
 const CHOSEN: Effect = { type: 'report', report: { type: 'chosen' } };
-/** The bound on `#published` (our choice: scanning this many ids takes less time than a lookup in the seen-set). */
+/**
+ * The most ids of just-published rumors in `GossipRun.#published` (our choice: scanning this many ids takes less time
+ * than a lookup in the seen-set).
+ */
 const MAX_PUBLISHED = 16;
 
 export class GossipRun {
@@ -60,8 +63,9 @@ export class GossipRun {
   readonly #intake: Intake;
   readonly #unreadableHeld: readonly string[];
   /**
-   * A token that lets {@link receive} skip the seen-set: a rumor that was new under the current token is still new,
-   * unless it is in `#published`. Any other input of the core replaces the token.
+   * A token that lets {@link receive} skip a second lookup in the seen-set. A rumor that was new on arrival is still
+   * new if this token has not changed since, unless this node published it meanwhile (`#published`). Every input of the
+   * gossip core replaces the token, except a received rumor and a publication that fits into `#published`.
    */
   #since: object = {};
   #published: RumorId[] = [];
@@ -105,7 +109,7 @@ export class GossipRun {
     return this.#core.config;
   }
 
-  /** Starts the core, and then performs the inner agent's first effects: test/rules.md#w1. */
+  /** Starts the gossip core, and then performs the inner agent's first effects: test/rules.md#w1. */
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
     const own = (now: Bowl): readonly Effect[] => {
       if (arm === 'onInit') this.#firstBowl = now;
@@ -139,7 +143,7 @@ export class GossipRun {
     if (path !== RUMORS_PATH) return refuse(FORBIDDEN);
     if (!this.#core.mayTell(peer)) return this.#step({ type: 'WatchAsked', peer }, bowl);
     const answers = this.#inner.onWatch?.(SOURCE_PATH, { ...innerBowl(bowl), isReturning: hasSubscribed(bowl, peer) });
-    // The core decides again, because the policy may have changed while a promise was pending.
+    // The gossip core checks `tell` again, because it may have changed while the promise of `onWatch` was pending.
     const admit = (now: Bowl): readonly Effect[] => [
       ...this.#step({ type: 'WatchAsked', peer }, now),
       ...(this.#inner.onWatch === undefined ? [] : noteSubscriber(now, peer, (one) => this.#core.isTarget(one))),
@@ -209,7 +213,8 @@ export class GossipRun {
       this.#step({ type: 'RumorHeard', id, from, hops, verdict, bytes: size, body }, now);
     if (!isNew) return step(bowl);
     if (verdict.type !== 'unknown') return this.#deliver(id, body.shown, hops, bowl, step);
-    // The agent gets the data in an event of its own: if it throws there, the rumor is still quarantined.
+    // The rumor's mark or kind is unknown, so this event saves it for a later version of the app (quarantine). A rumor
+    // of an unknown mark is delivered in a separate event, so that a handler that throws cannot undo the save.
     const delivery: Effect = {
       type: 'deliver',
       wire: RUMORS_PATH,
@@ -222,7 +227,7 @@ export class GossipRun {
 
   /**
    * Forwards the inner agent's effects to the host, after the wrapper's `own` effects.
-   * @param serving the new subscriber that the effects answer
+   * @param serving the new subscriber, if the effects come from the `onWatch` that greets it
    */
   #forward(effects: Effects, bowl: Bowl, own?: (bowl: Bowl) => readonly Effect[], serving?: PeerId): Effects {
     if (effects === undefined) return own?.(bowl) ?? NO_EFFECTS;
@@ -240,11 +245,12 @@ export class GossipRun {
     serving?: PeerId,
   ): readonly Effect[] {
     if (given.length === 0) return own?.(bowl) ?? NO_EFFECTS;
-    // An event that fails is dropped whole, so it has to fail before the core takes a step.
+    // Validate first: a failed event's effects are all dropped, but a step of the gossip core cannot be undone.
     const effects = bowl.check(given);
     const routed = routeEffects(effects, this.#settings, this.config, bowl, serving);
     const refusal = effects.find(isRefusal);
-    if (refusal !== undefined) return [refusal]; // A refusal drops all other effects, so the core must not see them.
+    // A refusal drops all other effects, so the gossip core must not see them.
+    if (refusal !== undefined) return [refusal];
     const ahead = own?.(bowl) ?? [];
     if (ahead.some(isRefusal)) return ahead;
     const result = [...ahead];
@@ -263,7 +269,10 @@ export class GossipRun {
     return effects.length === 0 ? NO_EFFECTS : effects.map((effect) => hostEffect(effect, bowl));
   }
 
-  /** Unlike a handler, `app.publish` has no other work to finish, so it fails if the message would go nowhere. */
+  /**
+   * Handles `app.publish`. It is refused while `hops` is 0, since the message would go nowhere. A handler's message is
+   * silently not sent in that case, because the handler's other effects must still apply.
+   */
   #publish(message: Effect, bowl: Bowl): Effects {
     if (bowl.src !== bowl.our) return refuse('forbidden');
     return this.config.hops === 0 ? refuse('silent, since `hops` is 0') : this.#forward(message, bowl);
@@ -282,7 +291,10 @@ export class GossipRun {
     }
   }
 
-  /** Applies and versions a user's choice. Repeating a value also counts: it overrules other devices' choices. */
+  /**
+   * Applies a config change by the user, and gives each field a new version for the merge across the user's devices.
+   * Setting a field to its current value also does, so that it overrules the other devices' choices.
+   */
   #choose(given: Partial<GossipConfig>, bowl: Bowl): readonly Effect[] {
     const isDefault = bowl === this.#firstBowl;
     const theirs = isDefault ? (bowl.trust?.choicesOf?.(bowl.agent) ?? {}) : {};
@@ -318,9 +330,10 @@ export class GossipRun {
     own: (bowl: Bowl) => readonly Effect[],
     replayed = false,
   ): Effects {
-    // The block may be newer than the rumor, which waited in the queue, in quarantine or for a proxy.
+    // Check again whether the author is blocked: the user may have blocked them while the rumor waited in the queue, in
+    // quarantine or for a proxy.
     if (by !== undefined && bowl.trust?.isBlocked(by) === true) return own(bowl);
-    // A friend who has shown no other devices is a person of one device.
+    // If no linked devices are known for a pal, the pal's peer id also serves as the id of the person.
     const person = by && (bowl.trust?.personOf?.(by) ?? (this.#core.isTarget(by) ? by : undefined));
     const proof = by === undefined ? undefined : { by, ...(person !== undefined && { person }) };
     const received: Effect =
@@ -345,7 +358,8 @@ export class GossipRun {
   }
 
   /**
-   * Delivers a quarantined rumor that this code can read. The agent may have received it before as `gossip-unknown`.
+   * Delivers a rumor that was set aside as unknown (quarantined), and that this version of the app can read. The agent
+   * may have received it before as `gossip-unknown`.
    */
   #deliverQuarantined(id: RumorId, bowl: Bowl): Effects {
     const entry = readEntry(id, bowl.saved.get(QUARANTINE_KEYS.of(id)), bowl.limits.maxPayloadBytes);

@@ -15,7 +15,10 @@ export class Audience<Body> {
   readonly #context: Context<Body>;
   /** Known peers whose subscription the policy refused or ended. */
   readonly #refused: Set<PeerId> = new Set();
-  /** When this node last subscribed again without delay after a kick. It has only peers that `hear` allows. */
+  /**
+   * For each peer, when this node last resubscribed at once after a kick, which rate-limits such retries. The map has
+   * only peers that `hear` allows.
+   */
   readonly #askedAgainMs: Map<PeerId, number> = new Map();
 
   constructor(context: Context<Body>) {
@@ -34,7 +37,8 @@ export class Audience<Body> {
       return this.#context.emit({ type: 'Refuse', reason: FORBIDDEN });
     }
     subscribers.set(peer, (subscribers.get(peer) ?? 0) + 1);
-    // If the peer kicked this node because its agent stopped, its watch shows that the agent runs again.
+    // A peer whose agent stops kicks its subscribers. Its new watch shows that the agent runs again, so resubscribe
+    // without waiting for the retry timer.
     if (!hearing.retry(peer)) return;
     this.#context.emit({ type: 'CancelTimer', timer: { of: 'hear', peer } });
     this.#context.emit({ type: 'Watch', peer });
@@ -47,7 +51,7 @@ export class Audience<Body> {
     else subscribers.delete(peer);
   }
 
-  /** Reports a refusal. The watch stays open, because the peer may still accept it. */
+  /** Reports that a peer refused this node's watch. The watch stays open, because the peer may still accept it. */
   watchRefused(peer: PeerId, reason: string): void {
     if (this.#context.outgoing.watches(peer)) this.#context.notice({ name: 'watch-refused', peer, reason });
   }
@@ -70,7 +74,7 @@ export class Audience<Body> {
     if (this.#context.outgoing.retry(peer)) this.#context.emit({ type: 'Watch', peer });
   }
 
-  /** Applies the policy to a peer that became or ceased to be a pal. */
+  /** Applies `hear` and `tell` to a peer that became or ceased to be a pal. */
   palChanged(peer: PeerId): void {
     this.review(peer);
     const { config, subscribers } = this.#context;
@@ -78,7 +82,7 @@ export class Audience<Body> {
       this.#context.emit({ type: 'Reconsider', peer });
   }
 
-  /** Starts or ends the subscriptions to and from one peer, so that both match the policy. */
+  /** Starts or ends the subscriptions to and from one peer, so that they match `tell` and `hear`. */
   review(peer: PeerId): void {
     const { outgoing: hearing, subscribers } = this.#context;
     const change = hearing.review(peer, this.#context.mayHear(peer));
@@ -103,7 +107,7 @@ export class Audience<Body> {
       this.#context.emit({ type: 'Reconsider' });
   }
 
-  /** Applies the policy to all peers after a change of blocks or labels. */
+  /** Applies `hear` and `tell` to all peers again, after the user blocked, unblocked or labelled a peer. */
   trustChanged(): void {
     this.#reviewEverybody();
     this.#context.emit({ type: 'Reconsider' });

@@ -38,13 +38,16 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
   /** The least `hops` with which `pass` may be on. @defaultValue 2 */
   readonly hopsToPass?: number;
   /**
-   * Whether the start also saves the fields that nobody has changed.
+   * Whether a start saves the whole config, so that other values in later code change nothing for this user.
    * @defaultValue false
    */
   readonly pinConfig?: boolean;
-  /** Blocks and labels, read at each policy check. `TrustChanged` signals a change. Without it there are none. */
+  /**
+   * The peers that the user blocked or labelled, read at each check of `hear` or `tell`. The input `TrustChanged`
+   * signals a change. If absent, no peer is blocked or labelled.
+   */
   readonly trust?: Trust | undefined;
-  /** The quarantined rumors from disk, in any order. */
+  /** The rumors from disk that were set aside (quarantined) because their kind or mark is unknown, in any order. */
   readonly quarantined: readonly QuarantineEntry[];
   /** The rumors from disk that are held for proxy passing, in any order. */
   readonly held: readonly RestoredRumor<Body>[];
@@ -109,7 +112,7 @@ export class GossipCore<Body> {
     return this.#passing.routeOf(id);
   }
 
-  /** Decides the forwarding delay and the minimum reach of a received rumor. */
+  /** Decides how long a received rumor waits before it is forwarded, and the fewest hops that it has left here. */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     return this.#rumors.relaying(id, verdict);
   }
@@ -211,7 +214,8 @@ export class GossipCore<Body> {
 
   #onConfigured(change: Partial<GossipConfig>): void {
     const before = this.#context.config;
-    // A saved value that this code forbids stays saved until that field is changed.
+    // Merge into the saved fields, not into the config in effect: a saved value that this version of the app forbids
+    // must stay saved until the user changes that field.
     if (!this.#persist({ ...(this.#persisted as object | undefined), ...change })) return;
     this.#context.config = this.#inEffect().config;
     this.#useConfig();
@@ -220,7 +224,7 @@ export class GossipCore<Body> {
   }
 
   /**
-   * Saves the fields that were changed at run time.
+   * Saves the config fields that were changed at run time.
    * @returns whether they differ from the saved ones
    */
   #persist(chosen: object): boolean {

@@ -5,14 +5,17 @@
 import type { Random } from '../../base/random.ts';
 
 /**
- * The embargo lasts 5 s plus 15 s on average, and 110 s at most (our choice: it has to end before the exchange forgets
- * which peers sent the rumor).
+ * The embargo, for which a node holds a passed rumor before it publishes the rumor itself, lasts 5 s plus 15 s on
+ * average, and 110 s at most (our choice: it has to end before the exchange forgets which peers sent the rumor).
  */
 export const EMBARGO_MIN_MS = 5_000;
 export const EMBARGO_MEAN_MS = 15_000;
 export const EMBARGO_MAX_MS = 110_000;
 
-/** Outgoing rumors wait 250 ms on average, at most 2 s (our choice: one in 3,000 would wait longer). */
+/**
+ * With proxy passing, outgoing rumors are delayed to hide their author: by 250 ms on average, at most 2 s (our choice:
+ * one in 3,000 would wait longer).
+ */
 export const LEAVE_MEAN_MS = 250;
 export const LEAVE_MAX_MS = 2_000;
 

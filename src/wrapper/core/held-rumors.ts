@@ -16,13 +16,16 @@ export interface HeldRumor<Body> {
   from: PeerId;
   /** The proxy to which the rumor was passed. */
   successor: PeerId | undefined;
-  /** The previous and next holders of the rumor. It is not passed to them again, so every loop ends. */
+  /**
+   * The peers that passed the rumor here, or were passed it from here. It is not passed to them again, so every loop
+   * ends.
+   */
   readonly tried: Set<PeerId>;
-  /** The local agent has the rumor. */
+  /** The local agent has received or published the rumor, so it must not be delivered again. */
   delivered: boolean;
-  /** The rumor's random delay before it leaves is still running. */
+  /** True during the random delay before the rumor is passed on or published. */
   leaving: boolean;
-  /** After its delay, the rumor goes to a proxy if there is one. */
+  /** The result of the coin toss: if true, the rumor goes to a proxy after its delay, provided that there is one. */
   isToPass: boolean;
 }
 
@@ -36,7 +39,7 @@ export interface HeldRoute {
   readonly proxy: PeerId | undefined;
 }
 
-/** The share of the capacity that the rumors from one peer may take (our choice). */
+/** The share of `maxHeld` and of `maxHeldBytes` that the rumors passed by one peer may take (our choice). */
 const SHARE = 1 / 8;
 
 export interface HeldLimits {
@@ -59,7 +62,7 @@ export class HeldRumors<Body> {
   }
 
   get(id: RumorId): HeldRumor<Body> | undefined {
-    // Each rumor is looked up here, and a `Map` hashes its id even when it is empty.
+    // A fast path: every received rumor is looked up here, and even an empty `Map` would hash the id.
     if (this.#rumors.size === 0) return undefined;
     return this.#rumors.get(id);
   }

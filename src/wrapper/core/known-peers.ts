@@ -12,7 +12,10 @@ type ListName = PalsList | 'neighbors';
 /** The reason why `tell` excludes a peer. */
 export type Refusal = 'blocked' | 'not-a-pal' | 'not-mutual' | 'no-label';
 
-/** The lists never contain this node. `maxPals` bounds targets and leeches, and the overlay bounds neighbours. */
+/**
+ * Holds the lists of targets, leeches and overlay neighbours, which never contain this node. `maxPals` bounds targets
+ * and leeches, and the overlay bounds neighbours.
+ */
 export class KnownPeers {
   readonly #our: PeerId;
   readonly #trust: Trust | undefined;
@@ -39,7 +42,7 @@ export class KnownPeers {
     this.#set('neighbors', peer, change === 'up');
   }
 
-  /** Empties a list. @returns the peers that were on it */
+  /** Empties the list of targets, leeches or neighbours. @returns the peers that were on it */
   clear(list: ListName): readonly PeerId[] {
     const peers = [...this.#lists[list]];
     this.#lists[list].clear();

@@ -7,7 +7,7 @@ import type { Audience } from './audience.ts';
 import type { Context } from './context.ts';
 import type { RequestedOverlayRole, PalsList } from './messages.ts';
 
-/** The delay before retrying a refused local watch (Urbit, for pals). */
+/** The delay before retrying a refused watch of this node's pals agent or overlay (Urbit's value for pals). */
 const LOCAL_RETRY_MS = 60_000;
 
 export class LocalWatches<Body> {
@@ -49,8 +49,8 @@ export class LocalWatches<Body> {
   }
 
   /**
-   * Joins the topic's overlay in the role that the policy implies, if any. Neighbours from a previous role are
-   * forgotten.
+   * Joins the topic's overlay in the role (`member` or `leaf`) that `hear` and `tell` imply, if any. Neighbours from a
+   * previous role are forgotten.
    */
   joinOverlay(): void {
     this.#forgetNeighbors();
@@ -60,7 +60,7 @@ export class LocalWatches<Body> {
   }
 
   /**
-   * Joins or leaves the overlay if a changed policy implies another role.
+   * Joins or leaves the overlay if a change of `hear` or `tell` implies another role in it.
    * @param before the previous config
    */
   changed(before: GossipConfig): void {
@@ -71,7 +71,8 @@ export class LocalWatches<Body> {
     this.joinOverlay();
   }
 
-  // Timers outlive the process, so one may fire that this run did not set.
+  // Timers outlive the process, so a retry timer from before a restart may fire. The two methods below ignore such a
+  // timer.
 
   retryPals(list: PalsList): void {
     if (this.#palsRetries.delete(list)) this.#context.emit({ type: 'WatchPals', list });
@@ -82,8 +83,8 @@ export class LocalWatches<Body> {
   }
 
   /**
-   * Empties a list while it is not watched, because every `part` is missed then. Unlike in Urbit, no peer counts as a
-   * pal until the pals agent names it again.
+   * Empties the list of targets or leeches while it is not watched, because removals of pals are missed then. Unlike in
+   * Urbit, no peer counts as a pal until the pals agent names it again.
    */
   #forgetPals(list: PalsList): void {
     for (const peer of this.#context.peers.clear(list)) this.#audience.review(peer);
@@ -94,7 +95,7 @@ export class LocalWatches<Body> {
   }
 }
 
-/** The overlay role that a policy implies; `undefined` if the node stays out of the overlay. */
+/** The role in the topic's overlay that `hear` and `tell` imply; `undefined` if the node stays out of the overlay. */
 function overlayRole({ hear, tell }: GossipConfig): RequestedOverlayRole | undefined {
   if (hear !== 'anybody' && tell !== 'anybody') return undefined;
   return hear === tell ? 'member' : 'leaf';

@@ -26,9 +26,9 @@ export type Timer =
   | { readonly of: 'hear'; readonly peer: PeerId }
   | { readonly of: 'pals'; readonly list: PalsList }
   | { readonly of: 'overlay' }
-  /** Publishes a held rumor, if no other node has. */
+  /** Ends the embargo of a rumor held for proxy passing: this node publishes it, unless another node has done so. */
   | { readonly of: 'embargo'; readonly id: RumorId }
-  /** Sends a held rumor to a proxy, or publishes it. */
+  /** Ends the random delay of a rumor held for proxy passing: the rumor goes to a proxy, or is published. */
   | { readonly of: 'leave'; readonly id: RumorId };
 
 /** The result of checking a rumor against its schema. */
@@ -40,7 +40,7 @@ export type Verdict =
 
 /** An input of the gossip core's state machine. */
 export type Input<Body> =
-  /** The first event of a run. */
+  /** The first input after the agent starts or restarts. */
   | { readonly type: 'Started' }
   | { readonly type: 'PalChanged'; readonly change: PalChange; readonly peer: PeerId }
   /** The user blocked or unblocked somebody, or changed labels. */
@@ -97,12 +97,12 @@ export type Input<Body> =
   | { readonly type: 'HeldDelivered'; readonly id: RumorId }
   /** The proxy accepted or refused the rumor. */
   | { readonly type: 'PassAnswered'; readonly id: RumorId; readonly peer: PeerId; readonly refused: boolean }
-  /** The agent got a rumor from quarantine. */
+  /** The agent has received a rumor that was set aside until its kind and mark were known, so it can be deleted. */
   | { readonly type: 'QuarantineRead'; readonly id: RumorId }
   | { readonly type: 'WatchRefused'; readonly peer: PeerId; readonly reason: string }
   /** The peer ended this node's subscription. A lost link is not a kick: the host subscribes again by itself. */
   | { readonly type: 'Kicked'; readonly peer: PeerId; readonly reason: string }
-  /** For an embargo, `tellers` are the peers that sent or offered the rumor meanwhile. */
+  /** A timer fired. For an embargo timer, `tellers` are the peers that sent or offered the held rumor meanwhile. */
   | { readonly type: 'TimerFired'; readonly timer: Timer; readonly tellers?: readonly PeerId[] };
 
 /** An action that the caller of the gossip core must perform. */
@@ -116,9 +116,9 @@ export type GossipEffect<Body> =
   | { readonly type: 'SetTimer'; readonly timer: Timer; readonly delayMs: number }
   /** Timers outlive the process and count against a limit, so useless ones are cancelled. */
   | { readonly type: 'CancelTimer'; readonly timer: Timer }
-  /** Ends all subscriptions of that peer. */
+  /** Ends all of a peer's subscriptions to this node's rumors. */
   | { readonly type: 'Kick'; readonly peer: PeerId; readonly reason: string }
-  /** Evaluates refused watches again: those of `peer`, or all. */
+  /** Evaluates the watches that this node refused again, since `tell` may allow them now: those of `peer`, or all. */
   | { readonly type: 'Reconsider'; readonly peer?: PeerId }
   /** Refuses the watch or the poke being served. */
   | { readonly type: 'Refuse'; readonly reason: string }
@@ -130,8 +130,8 @@ export type GossipEffect<Body> =
       readonly relayed: boolean;
     }
   /**
-   * Configures the exchange. `maxHops` bounds the reach of others' rumors. `isSilent`: nothing is sent. `isDiscreet`:
-   * the senders of a rumor are soon forgotten. `isPublic`: anybody may subscribe.
+   * Configures the exchange. `maxHops` bounds the hops that received rumors have left. `isSilent`: nothing is sent.
+   * `isDiscreet`: the senders of a rumor are soon forgotten. `isPublic`: anybody may subscribe.
    */
   | {
       readonly type: 'Relay';
@@ -169,7 +169,7 @@ export type GossipEffect<Body> =
   | { readonly type: 'Answer'; readonly id: RumorId; readonly hops: number; readonly body: Body }
   /** Delivers a rumor to the inner agent, as an event of its own. */
   | { readonly type: 'Deliver'; readonly id: RumorId; readonly from: PeerId; readonly body: Body }
-  /** Saves a quarantined rumor. `order` increases with each entry. */
+  /** Saves a rumor of an unknown kind or mark, for a later version of the app. `order` increases with each entry. */
   | {
       readonly type: 'SaveQuarantined';
       readonly id: RumorId;
@@ -178,7 +178,7 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetQuarantined'; readonly id: RumorId }
-  /** Saves the config as it was chosen, even where this code forbids a value. */
+  /** Saves the config as the user chose it, even where this version of the app forbids a value. */
   | { readonly type: 'SaveConfig'; readonly config: unknown }
   | { readonly type: 'ReportConfig'; readonly config: GossipConfig }
   /** Reports a publication. `passed`: it goes through a proxy first. `refused`: the pals that `tell` keeps out. */

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 
 /** One state for each peer that `hear` allows, so the number of pals and neighbours bounds its size. */
 export class OutgoingWatches {
-  /** `kicked` means that the subscription waits for a retry. */
+  /** The state of the subscription to each peer. `kicked` means that the peer ended it, and a retry is due. */
   readonly #states: Map<PeerId, 'watching' | 'kicked'> = new Map();
 
   peers(): Iterable<PeerId> {
@@ -19,7 +19,7 @@ export class OutgoingWatches {
   }
 
   /**
-   * Notes whether the peer is wanted.
+   * Notes whether `hear` allows the peer, so that this node should subscribe to it.
    * @returns the action to take, if any. `rest` cancels the retry timer
    */
   review(peer: PeerId, wanted: boolean): 'watch' | 'leave' | 'rest' | undefined {
@@ -34,7 +34,7 @@ export class OutgoingWatches {
   }
 
   /**
-   * Notes a kick.
+   * Notes that the peer ended this node's subscription.
    * @returns whether there was a subscription
    */
   kicked(peer: PeerId): boolean {
@@ -43,7 +43,7 @@ export class OutgoingWatches {
     return watched;
   }
 
-  /** @returns whether to subscribe again: not if the peer is no longer wanted, or was subscribed to meanwhile */
+  /** @returns whether to subscribe again: not if `hear` no longer allows the peer, or was subscribed to meanwhile */
   retry(peer: PeerId): boolean {
     const waits = this.#states.get(peer) === 'kicked';
     if (waits) this.#states.set(peer, 'watching');

@@ -11,10 +11,16 @@ import type { HeldRumor } from './held-rumors.ts';
 
 /** How long a peer that refused to be a proxy is not asked again, in ms (our choice). */
 export const MISS_MS: number = 30 * 60_000;
-/** A proxy that lets three embargoes in a row run out is not asked for 24 hours (our choice). */
+/**
+ * A proxy is not used for 24 hours once three rumors in a row that were passed to it were not seen published before
+ * their embargo timer ended (our choice).
+ */
 export const MAX_FAILURES = 3;
 export const BLOCKED_MS: number = 24 * 60 * 60_000;
-/** An epoch lasts 10 minutes and up to 60 s more, so that nodes do not change routes together (our choice). */
+/**
+ * An epoch, during which `pass: 'stem'` uses fixed proxies, lasts 10 minutes plus a random time of up to 60 s, so that
+ * nodes do not change routes together (our choice).
+ */
 export const EPOCH_MIN_MS = 600_000;
 export const EPOCH_SPREAD_MS = 60_000;
 /**
@@ -23,7 +29,8 @@ export const EPOCH_SPREAD_MS = 60_000;
  */
 export const DIFFUSERS_ONE_IN = 5;
 /**
- * Peers remembered in each list (our choice: more than a node has links to). Under `anybody`, strangers can be proxies.
+ * The most peers in each of the maps of refusals, failures and routes (our choice: more than a node has links to). The
+ * bound is needed because with `tell: 'anybody'` strangers can be proxies.
  */
 export const MAX_REMEMBERED = 1_000;
 
@@ -71,12 +78,12 @@ export class Proxies<Body> {
     remember(this.#misses, peer, this.#context.nowMs + MISS_MS);
   }
 
-  /** Clears a peer's refusal, because it accepted a rumor or sent one. */
+  /** Forgets that a peer refused to be a proxy, because it has since accepted a rumor or sent one. */
   responded(peer: PeerId): void {
     this.#misses.delete(peer);
   }
 
-  /** Counts a failure: the embargo ran out on a rumor that was passed to this peer. */
+  /** Counts a failure of a proxy: a rumor that was passed to it was not seen published before the embargo ended. */
   failed(peer: PeerId): void {
     const { nowMs } = this.#context;
     const last = this.#failures.get(peer);
@@ -103,7 +110,8 @@ export class Proxies<Body> {
     if (stands && !tried.has(fixed)) return fixed;
     const chosen = this.#palsFirst(candidates.filter((peer) => !tried.has(peer)));
     const room = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
-    // A detour around a loop applies to this rumor only, and does not change the epoch's route.
+    // If the epoch's proxy was skipped only because this rumor has already visited it, the substitute serves this rumor
+    // alone, and the epoch's route stays.
     if (!stands && chosen !== undefined && room) epoch.successors.set(from, chosen);
     return chosen;
   }

@@ -13,7 +13,7 @@ import { HeldRumors } from './held-rumors.ts';
 import type { HeldLimits, HeldRumor, HeldRoute } from './held-rumors.ts';
 import { Proxies } from './proxies.ts';
 
-/** A held rumor from disk. */
+/** A rumor that was held for proxy passing before a restart, as read from disk. */
 export type RestoredRumor<Body> = Pick<
   HeldRumor<Body>,
   'id' | 'body' | 'bytes' | 'deadlineMs' | 'hops' | 'successor' | 'delivered'
@@ -72,7 +72,10 @@ export class ProxyPassing<Body> {
     return this.#held.get(id)?.delivered === true;
   }
 
-  /** Resumes the embargoes after a restart, with enough time for subscribers to reconnect. */
+  /**
+   * Restarts the timers after which held rumors are published (embargoes), with enough time for subscribers to
+   * reconnect.
+   */
   started(): void {
     const { nowMs } = this.#context;
     for (const rumor of this.#held.all()) {
@@ -119,8 +122,8 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Stops holding a rumor once a published copy arrives. A copy from the proxy with less than half of the hops does not
-   * count, because perhaps no other node received it. With more hops, forwarding that copy is enough (our choice: if
+   * Stops holding a rumor once a published copy arrives. A copy from the proxy with less than half of the hops is
+   * ignored, because perhaps no other node received it. With more hops, forwarding that copy is enough (our choice: if
    * all hops were required, one author in ten would also publish the rumor; with half, one in 200).
    */
   publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
@@ -156,7 +159,8 @@ export class ProxyPassing<Body> {
     const { config, subscribers } = this.#context;
     const proxy = config.pass === false ? undefined : this.proxies.next(rumor);
     if (proxy === undefined) {
-      // Without subscribers, as right after a start, the rumor would be lost. So it stays until the embargo ends.
+      // Published without subscribers, as right after a start, the rumor would be lost. So it is held until the embargo
+      // ends.
       if (subscribers.size > 0) this.#release(rumor);
       return;
     }
@@ -167,7 +171,7 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Publishes a held rumor, unless others have it.
+   * Publishes a held rumor whose embargo timer has ended, unless a peer other than its proxy has sent it meanwhile.
    * @param tellers the peers that sent or offered the rumor meanwhile
    */
   embargoEnded(id: RumorId, tellers: readonly PeerId[]): void {
@@ -182,7 +186,7 @@ export class ProxyPassing<Body> {
     this.#release(rumor);
   }
 
-  /** Stops holding a rumor that other peers have, and credits its proxy. */
+  /** Stops holding a rumor that other peers have, and resets the failure count of its proxy. */
   #arrived({ id, successor }: HeldRumor<Body>): void {
     if (successor !== undefined) this.proxies.succeeded(successor);
     this.#drop(id);
@@ -197,7 +201,7 @@ export class ProxyPassing<Body> {
     rumor.from = from;
     rumor.hops = Math.max(rumor.hops, hops);
     rumor.tried.add(from);
-    // Save as for a new rumor, so that the timing of the reply does not reveal that this node had it.
+    // Save as for a new rumor, so that the timing of the reply does not reveal that this node held the rumor.
     this.#save(rumor);
     this.#leaveLater(rumor);
   }
@@ -250,7 +254,7 @@ export class ProxyPassing<Body> {
   #leaveLater(rumor: HeldRumor<Body>): void {
     if (rumor.leaving) return;
     rumor.leaving = true;
-    // Toss the coin now, so that the report of the publication can include the result.
+    // Decide now whether the rumor goes to a proxy, so that the report of the publication can say so.
     rumor.isToPass = this.proxies.toss();
     this.#context.emit({
       type: 'SetTimer',

@@ -16,7 +16,7 @@ export const REJECTED = 'gossip-rejected';
 
 type In<Body, T extends Input<Body>['type']> = Extract<Input<Body>, { type: T }>;
 
-/** The forwarding delay and the minimum reach of a received rumor. */
+/** How long a received rumor waits before it is forwarded, and the fewest hops that it has left at this node. */
 export interface Relaying {
   readonly delayMs: number;
   readonly leastReach: number;
@@ -45,10 +45,12 @@ export class RumorPolicy<Body> {
   relaying(id: RumorId, verdict: Verdict): Relaying {
     const { config, random } = this.#context;
     if (!isRelayed(verdict)) return NEVER;
-    // A held rumor goes to the subscribers even without hops left, since they may not get it from any other node.
+    // If this node holds the rumor for proxy passing, forward it even without hops left, since the subscribers may not
+    // get it from any other node.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
-    // At least 1 ms, because a delayed rumor leaves as an Offer, like an own one, and an undelayed one in full.
+    // Delay by at least 1 ms. The exchange announces a delayed rumor with an Offer, as it does this node's own rumors
+    // under `pass`, but would push an undelayed one in full.
     return { delayMs: Math.max(1, leaveMs(random)), leastReach };
   }
 
@@ -58,10 +60,11 @@ export class RumorPolicy<Body> {
    */
   published({ id, body, bytes, hops: most = MAX_HOPS }: In<Body, 'Published'>, refused: readonly PeerId[]): void {
     const { config, given, our } = this.#context;
-    // Unlike here, Urbit decrements the hops before it checks for 0, and crashes.
+    // With 0 hops, send nothing. Urbit's /lib/gossip decrements the hops before it checks for 0, and crashes.
     if (config.hops === 0 || most === 0)
       return this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    // Under `stem`, all rumors start with the hops given in code: test/rules.md#same-start.
+    // Under `stem`, all rumors start with the hops given in code, so that a user's own setting does not identify the
+    // author: test/rules.md#same-start.
     const hops = Math.min(most, config.pass === 'stem' ? given.hops : config.hops) - 1;
     if (config.pass === false)
       this.#context.emit({ type: 'Publish', id, hops, body, from: our, had: true, isHidden: false });
@@ -133,7 +136,8 @@ export class RumorPolicy<Body> {
 }
 
 /**
- * Rumors of an unknown mark are forwarded unchecked. Rumors of an unknown kind may have other rules, so they are not.
+ * Whether a rumor is forwarded. One of an unknown mark is, without a schema check. One of an unknown kind is not,
+ * because a newer protocol may have other forwarding rules for that kind.
  */
 function isRelayed(verdict: Verdict): boolean {
   return verdict.type === 'valid' || (verdict.type === 'unknown' && verdict.what === 'mark');

@@ -1,7 +1,7 @@
 /**
- * Collects the first answers with which one event greets a new subscriber. An answer whose data cannot be sent is
- * dropped and reported. Failing the event would refuse the subscription at every reconnection, so the peer would get no
- * new messages either.
+ * Collects the rumors (first answers) with which an agent's `onWatch` greets a new subscriber. An answer whose data
+ * cannot be sent is dropped and reported. Failing the event would refuse the subscription at every reconnection, so the
+ * peer would get no new messages either.
  */
 import type { Bowl, Effect } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -12,7 +12,10 @@ import type { Body } from '../rumor/body.ts';
 
 /** An upper bound on the bytes that the exchange adds to each queued answer. */
 const OVERHEAD_BYTES = 32;
-/** The errors that only drop an answer. Any other, such as an unknown mark, is a bug and fails the event. */
+/**
+ * The errors that only drop one rumor from a new subscriber's greeting. Any other, such as an unknown mark, is a bug
+ * and fails the event.
+ */
 const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
 
 export class Greeting {
@@ -29,8 +32,9 @@ export class Greeting {
   }
 
   /**
-   * Encodes one answer as an input for the core.
-   * @param isLastHop the answer goes to this subscriber although it has no hops left, and no further
+   * Encodes one rumor of a new subscriber's greeting, as an input for the gossip core.
+   * @param isLastHop send the rumor to this subscriber even if the rumor has no hops left. The subscriber does not
+   *   forward it
    * @returns `undefined` if the answer is dropped
    */
   add(

@@ -14,9 +14,9 @@ import { innerBowl } from './inner-bowl.ts';
 export type Transform = (effects: readonly Effect[], bowl: Bowl) => readonly Effect[];
 
 /**
- * @param each for each emission of an Observable
- * @param whole for a value or a promise's result. It may add the wrapper's own effects. For an Observable, these come
- *   before the first emission.
+ * @param each transforms each emission of an Observable
+ * @param whole transforms a value or a promise's result. It may add the wrapper's own effects. For an Observable, these
+ *   come before the first emission.
  */
 export function mapEffects(effects: Effects, bowl: Bowl, each: Transform, whole: Transform = each): Effects {
   if (isStream(effects)) {

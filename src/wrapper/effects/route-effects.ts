@@ -27,13 +27,13 @@ export interface StaticSettings {
   /** The least `hops` with which `pass` may be on. */
   readonly hopsToPass: number;
   readonly pinConfig: boolean;
-  /** The app relies on proven authors, so `pass` has to stay off. */
+  /** The wrapped object's methods receive the verified author of each call (option `by`), so `pass` has to stay off. */
   readonly needsAuthors: boolean;
 }
 
 /**
  * @param current the config in effect, which the effects may change
- * @param serving the new subscriber that the effects answer
+ * @param serving the new subscriber, if the effects come from the `onWatch` that greets it
  * @throws HearsayError `HEARSAY_BAD_EFFECT` for a reserved name that the agent may not use, `HEARSAY_BAD_CONFIG`, and
  *   the errors of `marks.encode`
  */
@@ -128,7 +128,7 @@ export function publication(
   { pass }: GossipConfig,
   bowl: Bowl,
 ): Input<Body> {
-  // A message that waits for a proxy is held too long for a pooled buffer.
+  // Use a pooled buffer only without proxy passing, which would hold on to the buffer for too long.
   const { id, body } = ownBody(effect, settings.marks, bowl, pass === false ? settings.encodeBehind : undefined);
   const bytes = body.bytes.length;
   const { hops } = effect;

@@ -13,35 +13,47 @@ import type { Call, CallPosition } from './call.ts';
 
 const SNAPSHOT = '/object/snapshot';
 
-/** The state of the object after all packed calls. */
+/** The state of a logged object after all calls that are packed into the call log's segments. */
 export interface Snapshot {
-  /** The position of the last packed call. */
+  /** The position, in the total order, of the last call that the snapshot covers. */
   readonly last: CallPosition;
   /** The Lamport clock when the snapshot was taken. */
   readonly clock: number;
-  /** Identifies the code that computed `state`. */
+  /** Identifies the app's code that computed `state`. A snapshot of another version is ignored, and computed anew. */
   readonly version: string;
   /** The encoded state, so that each load decodes a copy of its own. */
   readonly state: Uint8Array;
-  /** A newer state from which a start can continue. A rollback needs the snapshot's own, older state. */
+  /**
+   * A newer state of the object, which shortens the replay at a start. `state` stays beside it, because a call that
+   * arrives out of order needs a rollback to the older state.
+   */
   readonly tip?: SnapshotTip;
 }
 
-/** The state of the object after the packed calls and some unpacked ones. */
+/** The state of a logged object after the calls that its snapshot covers (packed) and some later ones (unpacked). */
 export interface SnapshotTip extends Omit<Snapshot, 'tip' | 'version'> {
-  /** The ids of the unpacked calls that the tip covers, joined by commas: one string decodes faster than a hundred. */
+  /**
+   * The ids of the calls after the snapshot that this newer state covers, joined by commas: one string decodes faster
+   * than a hundred.
+   */
   readonly ids: string;
 }
 
 interface SavedSnapshot extends Snapshot {
-  /** The number of segments, which are numbered from 0. */
+  /** The number of segments (saved values that each pack the calls of one snapshot), which are numbered from 0. */
   readonly segments: number;
 }
 
-/** The log reads saved values and returns effects, so it never disagrees with the disk about an event that failed. */
+/**
+ * The call log of one object. It reads the agent's saved values and changes them only through returned effects, so an
+ * event that fails leaves no call behind in memory.
+ */
 export class CallLog {
   readonly #saved: Bowl['saved'];
-  /** The ids in the first `segments` segments. Filled when a call first arrives that sorts among them. */
+  /**
+   * The ids of the calls in the first `segments` segments, to detect duplicates. Filled only once a call arrives that
+   * sorts before the snapshot.
+   */
   readonly #index = { ids: new Set<string>(), segments: 0 };
 
   /** @param saved the agent's saved values, as a live view for one run */
@@ -63,13 +75,13 @@ export class CallLog {
     return index.ids.has(call.id);
   }
 
-  /** The calls that arrived since the last snapshot, in order. */
+  /** The calls that no snapshot has packed into a segment yet, in their total order. */
   unpacked(): readonly Call[] {
     return this.besides([])!;
   }
 
   /**
-   * The unpacked calls other than `ids`, in order. Only the returned calls are decoded.
+   * The calls that are not packed into a segment, other than `ids`, in order. Only the returned calls are decoded.
    * @returns `undefined` unless all of `ids` are unpacked calls
    */
   besides(ids: readonly string[]): readonly Call[] | undefined {
@@ -81,7 +93,8 @@ export class CallLog {
   /** All calls, in order. */
   all(): readonly Call[] {
     const segments = Array.from({ length: this.#snapshot?.segments ?? 0 }, (_, number) => this.#segment(number));
-    // After a restore into a used directory, a call can be both packed and not.
+    // Drop duplicates: after a backup is restored into a directory that was in use, a call can be both in a segment and
+    // a saved value of its own.
     const sorted = [...segments.flat(), ...this.unpacked()].sort(byOrder);
     return sorted.filter(({ id }, at) => id !== sorted[at - 1]?.id);
   }
@@ -105,7 +118,7 @@ export class CallLog {
     ];
   }
 
-  /** Gives the stored snapshot a tip. Unlike {@link pack}, it decodes no call. */
+  /** Adds a newer state ({@link SnapshotTip}) to the stored snapshot. Unlike {@link pack}, it decodes no call. */
   addTip(tip: SnapshotTip): Effect {
     return save(SNAPSHOT, { ...this.#snapshot, tip });
   }

@@ -20,18 +20,21 @@ export interface CallPosition {
   readonly id: string;
 }
 
-/** A call as the log stores it. */
+/** A call of a shared method, as the object's call log stores it. */
 export interface Call {
   readonly count: number;
   readonly id: RumorId;
   readonly method: Mark;
-  /** The payload as on the wire, so that a greeting can repeat the call with its author's signature. */
+  /** The payload as on the wire, so that the call can be sent to a new subscriber with its author's signature. */
   readonly payload: Uint8Array;
   /** The proven author. Missing from calls that were made with `pass`. */
   readonly by?: PeerId;
   /** The call had hops left at this node, so new subscribers may receive it. */
   readonly mayTravel: boolean;
-  /** The user made the call with `hops: 0`. No greeting offers it, not even on a device restored from a backup. */
+  /**
+   * The user made the call with `hops: 0`. It is never sent to a new subscriber, not even on a device restored from a
+   * backup.
+   */
   readonly isLocal?: true;
 }
 
@@ -88,7 +91,10 @@ export class CallCodec implements MarkCodec {
     return marks.encode(method, { count, nonce, data } satisfies Body, bowl.limits.maxPayloadBytes, bowl);
   }
 
-  /** Returns the payload that the agent already encoded with {@link payloadOf}, since its log stores the same bytes. */
+  /**
+   * Returns the payload that the agent already encoded with {@link payloadOf}, since its call log stores the same
+   * bytes.
+   */
   encode(mark: Mark, message: unknown): Uint8Array {
     const { payload } = (message ?? {}) as Partial<CallMessage>;
     expect(isBytes(payload), 'mark', 'to be published with `app.call`', mark);

@@ -9,7 +9,7 @@ export function andThen<T, U>(result: MaybePromise<T>, next: (value: T) => Maybe
   return isPending(result) ? Promise.resolve(result).then(next) : next(result);
 }
 
-/** `try` and `catch`, for a throw and for a rejection. */
+/** Calls `run`, and then `recover` if `run` throws or its promise rejects. */
 export function attempt<T>(run: () => MaybePromise<T>, recover: (error: unknown) => MaybePromise<T>): MaybePromise<T> {
   try {
     const result = run();
@@ -19,7 +19,7 @@ export function attempt<T>(run: () => MaybePromise<T>, recover: (error: unknown)
   }
 }
 
-/** Runs `run`, and calls `recover` if it throws or its promise rejects. */
+/** Calls `visit` for each item in order, and waits only where `visit` returns a promise. */
 export function inSequence<T>(
   items: readonly T[],
   visit: (item: T, index: number) => MaybePromise,

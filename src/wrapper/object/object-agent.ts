@@ -1,6 +1,6 @@
 /**
  * Turns any object into an agent, by operation-based replication. A poke is a call of a shared method, which the agent
- * applies, logs and publishes. The agent knows nothing of its audience: it publishes and receives like any agent under
+ * applies, logs and publishes. The agent knows nothing of its peers: it publishes and receives like any agent under
  * `withGossip`.
  */
 import { fact, wait } from '../../base/agent.ts';
@@ -66,7 +66,10 @@ class ObjectRun {
   readonly #target: CheckedObject;
   readonly #codec: CallCodec;
   readonly #log: CallLog;
-  /** The last call that was applied to the object. If its event fails, the call is missing from the log. */
+  /**
+   * The last call that was applied to the object. If its event fails, the call is missing from the call log, and
+   * {@link undo} rolls it back.
+   */
   #latest: Call | undefined;
 
   constructor(target: CheckedObject, codec: CallCodec, { saved }: Bowl) {
@@ -79,7 +82,7 @@ class ObjectRun {
   /** Handles a local call. All checks come before the object changes, and a method that throws publishes nothing. */
   call({ mark: method, data }: MarkedData, bowl: Bowl): MaybePromise<readonly Effect[]> {
     const config = readConfig(bowl);
-    // The saved config may predate the option `by`.
+    // Check `pass` again here: it may have been turned on and saved before the app began to use the option `by`.
     if (this.#target.by) expectNoPass(config);
     const [count, isSigned] = [this.replica.clock + 1, config.pass === false];
     const payload = this.#codec.payloadOf(method, count, data, isSigned, bowl);
@@ -106,7 +109,7 @@ class ObjectRun {
     const effects = [...this.#append(call, bowl)];
     const applied = attempt(
       () => this.#apply(call),
-      // For a call out of order, only the coming replay decides whether it failed.
+      // For a call out of order, report no failure yet: the coming replay runs it in its proper position.
       (error) => void (this.replica.isOutOfOrder || effects.push(failure('call-failed', error))),
     );
     return andThen(applied, () => [...effects, ...this.#timer()]);
@@ -116,8 +119,9 @@ class ObjectRun {
    * Greets a new subscriber with every call that has hops left here, whatever its author. So a greeting does not reveal
    * which unsigned calls this node made.
    *
-   * A signed call needs no hop to reach another device of this node's user, or of its author. Calls of the user's other
-   * devices are offered as their author would offer them. A call that this device made with `hops: 0` is never offered.
+   * A signed call is sent even without hops left if the subscriber is another device of this node's user, or of the
+   * call's author. Calls of the user's other devices are offered as their author would offer them. A call that this
+   * device made with `hops: 0` is never offered.
    */
   greeting({ our, src, seen, trust }: Bowl): readonly Effect[] {
     const personOf = (device: PeerId): PeerId => trust?.personOf?.(device) ?? device;
@@ -158,7 +162,7 @@ class ObjectRun {
     return this.replica.apply(call);
   }
 
-  /** @throws HearsayError `HEARSAY_TOO_LARGE` if the log is full */
+  /** @throws HearsayError `HEARSAY_TOO_LARGE` if the call log is full */
   #append(call: Call, bowl: Bowl): readonly Effect[] {
     return this.#target.replay ? bowl.check([this.#log.append(call)]) : [];
   }

@@ -15,7 +15,7 @@ export type Methods<T, By extends boolean = false> = {
   readonly [K in keyof T]?: T[K] extends (data: infer Data, ...rest: AuthorIf<By>) => unknown ? SchemaFor<Data> : never;
 };
 
-/** `app.call`: each function resolves once the object has had the call and the call is on disk. */
+/** `app.call`: each function resolves once the method has run on the local object and the call is on disk. */
 export type Calls<M> = {
   readonly [K in keyof M]: (...data: Argument<InputOf<M[K]>>) => Promise<void>;
 };
@@ -54,7 +54,10 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
 export interface CheckedObject {
   readonly object: object;
   readonly schemas: ReadonlyMap<string, Schema>;
-  /** The methods as they were when the object was wrapped, because a store may later replace them by `app.call`. */
+  /**
+   * The methods as they were when the object was wrapped, because the app may later replace them on the object with the
+   * functions of `app.call`.
+   */
   readonly methods: ReadonlyMap<string, (...given: readonly unknown[]) => unknown>;
   readonly reset: (() => unknown) | undefined;
   readonly snapshot: SnapshotOptions | undefined;

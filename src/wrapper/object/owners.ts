@@ -1,5 +1,6 @@
 /**
- * The run that owns each wrapped object. Ownership is exclusive, because an object in two apps would mix their calls.
+ * The agent incarnation (`bowl.run`) that owns each wrapped object. Ownership is exclusive, because an object in two
+ * apps would mix their calls.
  */
 import type { Bowl } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -7,7 +8,7 @@ import { HearsayError } from '../../base/errors.ts';
 export const owners: WeakMap<object, object> = new WeakMap();
 
 /**
- * Makes a run the owner of an object.
+ * Makes the agent's current incarnation (`bowl.run`) the owner of a wrapped object.
  * @throws HearsayError `HEARSAY_ALREADY_RUNNING` if it already has one
  */
 export function claim(object: object, { run, agent }: Bowl): void {

@@ -20,24 +20,33 @@ export const SNAPSHOT_EVERY = 1_000;
 /** A snapshot leaves out this many of the newest calls, so that concurrent calls rarely sort before it (our choice). */
 export const SNAPSHOT_LAG = 100;
 /**
- * A start takes a snapshot of as few calls as this, since it replays them anyway and the next start need not (our
- * choice).
+ * At a start, a snapshot is already due after this many calls: the start replays them anyway, and the snapshot spares
+ * the next start that work (our choice).
  */
 const SNAPSHOT_AT_START = 100;
-/** A start that replays this many calls after a snapshot adds a {@link SnapshotTip} (our choice: about 2 ms). */
+/**
+ * A start that replays this many calls after a snapshot saves the resulting state as a {@link SnapshotTip}, for the
+ * next start (our choice: about 2 ms of replay).
+ */
 export const TIP_AFTER = 25;
-/** A larger state gets no tip, since saving it again costs more than the replay that it spares (our choice). */
+/**
+ * An object state of more bytes is not saved as a {@link SnapshotTip}, since saving it again costs more than the replay
+ * that it spares (our choice).
+ */
 export const MAX_TIP_BYTES: number = 16 * 1024;
 /**
- * The most that one call advances the Lamport clock (our choice: more calls than a log holds). Without this bound, one
- * call with the highest count would leave no room for subsequent calls.
+ * The most that one call advances the Lamport clock (our choice: more calls than a call log holds). Without this bound,
+ * one call with the highest count would leave no room for subsequent calls.
  */
 const MAX_CLOCK_STEP: number = 2 ** 24;
 
 /** Part of a snapshot's version, so that one in another encoding is computed anew. */
 const ENCODING = { encoding: 2 };
 
-/** For each object without `reset`, the ids of the calls applied to it. Like the object, the set outlives a run. */
+/**
+ * For each object without `reset`, the ids of the calls applied to it. Like the object, the set outlives a restart of
+ * the agent, so no call is applied twice.
+ */
 const appliedTo = new WeakMap<object, Set<string>>();
 
 /** The fields of a call that a replica needs. */
@@ -51,10 +60,13 @@ export interface OrderedCall extends CallPosition {
 /** A log of calls: the agent's own among friends, or that of a group. `CallLog` documents the members. */
 export interface ReplicaLog<Call> {
   readonly snapshot: Snapshot | undefined;
-  /** Appends the calls that were applied to the object, and are still on their way to the log. */
+  /** Appends the calls that were applied to the object, and are not in the call log yet. */
   flush?(): void;
   unpacked(): readonly Call[];
-  /** Snapshots get a tip only if the log implements both `addTip` and `besides`. */
+  /**
+   * Adds a newer state to the snapshot. A {@link SnapshotTip} is saved only if the call log implements both `addTip`
+   * and `besides`.
+   */
   addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
   all(): readonly Call[];
@@ -65,9 +77,9 @@ export interface ReplicaLog<Call> {
 interface Rewound<Call> {
   /** The calls to apply, in order. */
   readonly calls: readonly Call[];
-  /** The snapshot or tip that the object has loaded. */
+  /** The snapshot or {@link SnapshotTip} that the object has loaded; absent if it has loaded none. */
   readonly from?: Pick<Snapshot, 'last' | 'state'>;
-  /** The ids of the calls between the snapshot and that tip. */
+  /** If the object has loaded a {@link SnapshotTip}: the ids of the calls after the snapshot that the tip covers. */
   readonly skipped?: readonly string[];
 }
 
@@ -84,14 +96,17 @@ export class ObjectReplica<Call extends OrderedCall> {
   readonly #target: CheckedObject;
   readonly #codec: Codec<Call>;
   readonly #log: ReplicaLog<Call>;
-  /** The highest position among the applied calls. */
+  /** The position of the applied call that sorts last. A new call that sorts before it is out of order. */
   #last: CallPosition | undefined;
   #isOutOfOrder = false;
   /** The number of calls that the next start would replay. */
   #sinceSnapshot = 0;
-  /** Cleared for the rest of the run once a snapshot fails, or each call would cause a replay. */
+  /**
+   * Whether snapshots are taken. After one fails, this stays false until the agent restarts: otherwise a snapshot would
+   * always be due, and each call would cause a replay.
+   */
   #takesSnapshots: boolean;
-  /** True until a replay of this run reaches its calls. */
+  /** True until the first replay since the agent started has rolled the object back. Only that replay uses a tip. */
   #isStart = true;
   /** A cancellation token. Replacing it ends a replay that still waits for a method's promise. */
   #epoch: object = {};
@@ -104,7 +119,7 @@ export class ObjectReplica<Call extends OrderedCall> {
     this.clock = log.snapshot?.clock ?? 0;
   }
 
-  /** Whether the calls were applied in another order than that of the log. */
+  /** Whether the calls were applied in another order than their total order, so that a replay is needed. */
   get isOutOfOrder(): boolean {
     return this.#isOutOfOrder;
   }
@@ -114,7 +129,7 @@ export class ObjectReplica<Call extends OrderedCall> {
     return this.#isOutOfOrder || (this.#takesSnapshots && this.#sinceSnapshot >= SNAPSHOT_EVERY + SNAPSHOT_LAG);
   }
 
-  /** A token that changes when a replay begins, or the run ends. */
+  /** A token that changes when a replay begins or the agent stops, so that work in progress can detect either. */
   get epoch(): object {
     return this.#epoch;
   }
@@ -135,7 +150,7 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * Brings the object to the state that the log defines. Without `reset`, it only applies the missing calls.
+   * Brings the object to the state that its call log defines. Without `reset`, it only applies the missing calls.
    * @returns effects that save a snapshot if one is due, and report failures
    */
   replay(bowl: Bowl): MaybePromise<readonly Effect[]> {
@@ -143,7 +158,7 @@ export class ObjectReplica<Call extends OrderedCall> {
     const epoch = (this.#epoch = {});
     const effects: Effect[] = [];
     const failures: unknown[] = [];
-    // Stays set if `reset` throws, so that the next call tries again.
+    // Mark the object as out of order until the replay completes. If `reset` throws, the next call then replays again.
     this.#isOutOfOrder = this.#target.reset !== undefined;
     return andThen(this.#rewind(effects), ({ calls, from, skipped = [] }) => {
       for (const call of calls) this.#witness(call);
@@ -206,8 +221,9 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * The snapshot's tip as the start of a replay. `undefined` if there is none, a call sorts before it, or this start
-   * has to take a snapshot, which lies before the tip.
+   * Chooses the snapshot's newer state ({@link SnapshotTip}) as the starting point of the first replay. Returns
+   * `undefined` if there is no tip, if a call that it lacks sorts before it, or if this replay has to take a snapshot,
+   * whose position lies before the tip.
    */
   #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
     if (!this.#isStart || tip === undefined) return undefined;
@@ -220,7 +236,7 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * Saves the current state as the snapshot's tip.
+   * Saves the object's current state beside the snapshot, as a {@link SnapshotTip}, to shorten the next start.
    * @param calls the calls that this replay applied after the snapshot
    */
   #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
@@ -236,7 +252,8 @@ export class ObjectReplica<Call extends OrderedCall> {
         snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
       effects.push(bowl.check([...effects, saved]).at(-1)!);
     } catch {
-      // Without a tip, the next start replays these calls. The next snapshot reports the error.
+      // Ignore the error: the tip only saves time, and the next start replays these calls instead. The next snapshot
+      // meets the error again, and reports it.
     }
   }
 
@@ -247,7 +264,7 @@ export class ObjectReplica<Call extends OrderedCall> {
     const outdated = from === undefined ? this.#log.snapshot : undefined;
     if (outdated === undefined)
       return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
-    // A snapshot has to cover all packed calls.
+    // The new snapshot must cover at least the calls of the one it replaces, since those are packed into segments.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);
   }

@@ -1,14 +1,15 @@
 /**
  * Encodes the state of a wrapped object so that it comes back exactly. The payload encoding is canonical: it sorts
- * keys, drops `undefined`, and copies an object that is referenced twice. A method can tell all of that, so a node that
- * loaded such a state would diverge from those that replay the calls.
+ * keys, drops `undefined`, and copies an object that is referenced twice. A method can observe each of those
+ * differences, so a node that loaded such a state would diverge from those that replay the calls.
  */
 import { assert, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { decodePayload, encodePayload } from '../../marks/payload.ts';
 
 /**
- * The type tag that begins each encoded list. `again` refers to a previous object, by the order in which they begin.
+ * The type tag that begins each encoded list. `again` is a back-reference to an object that was already encoded, by its
+ * index in the order of encoding.
  */
 const Tag = { array: 0, object: 1, bare: 2, bytes: 3, again: 4, undefined: 5, minusZero: 6 } as const;
 
@@ -25,7 +26,7 @@ export function encodeState(state: unknown): Uint8Array {
     if (isBytes(value)) return [Tag.bytes, value];
     if (Array.isArray(value)) return [Tag.array, ...Array.from(value, pack)];
     const prototype: unknown = Object.getPrototypeOf(value);
-    // The payload encoding refuses instances of classes, and names them in its error.
+    // Pass an instance of a class through unchanged: `encodePayload` refuses it, with an error that names the class.
     if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return value;
     const members = Object.entries(value).flatMap(([key, member]) => [key, pack(member)]);
     return [prototype === null ? Tag.bare : Tag.object, ...members];
@@ -42,7 +43,7 @@ function expectExact(value: object): void {
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'snapshot', rule: `to hold a plain ${name}`, value: given });
 }
 
-/** Decodes a state. Each call returns a fresh copy. */
+/** Decodes an object's state from {@link encodeState}. Each call returns a fresh copy. */
 export function decodeState(bytes: Uint8Array): unknown {
   const decoded = decodePayload(bytes);
   assert(decoded.ok, 'a snapshot can be read again');
@@ -61,7 +62,7 @@ export function decodeState(bytes: Uint8Array): unknown {
       return items;
     }
     const object = begin(tag === Tag.bare ? (Object.create(null) as object) : {});
-    // An assignment to `__proto__` would change the prototype.
+    // Use `defineProperty`, because assigning to a key named `__proto__` would change the prototype.
     for (let at = 1; at < packed.length; at += 2)
       Object.defineProperty(object, packed[at] as string, { ...OWN, value: unpack(packed[at + 1]) });
     return object;

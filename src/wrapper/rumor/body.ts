@@ -14,7 +14,7 @@ export interface ShownData extends MarkedData {
 }
 
 export interface Body {
-  /** The data under their mark, or `gossip-unknown`. */
+  /** The mark and data that the agent receives. Unreadable or invalid data come under the mark `gossip-unknown`. */
   readonly shown: ShownData;
   /** The encoded rumor. Absent for a readable rumor that came over a link, because the exchange stores its bytes. */
   readonly bytes?: Uint8Array;

@@ -22,9 +22,15 @@ import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
 export interface ReceivedRumor extends ReadRumor {
   /** The hops that the rumor has left at this node. */
   readonly hops: number;
-  /** The agent already had the rumor on arrival, since it was held for passing. Its embargo may end before delivery. */
+  /**
+   * The agent already had the rumor on arrival, as one held for proxy passing. This is noted on arrival, because the
+   * node may stop holding the rumor before this copy is delivered.
+   */
   readonly had: boolean;
-  /** If the rumor was new on arrival, the token of `GossipRun` at that time. It is still new while the token lasts. */
+  /**
+   * If the rumor was new on arrival, the token `GossipRun.#since` at that time. While that token is current, delivery
+   * needs no second lookup in the seen-set.
+   */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
   readonly body: Body;
@@ -110,7 +116,10 @@ export class Intake {
     };
   }
 
-  /** Rumors in quarantine that this code can read, and the keys of damaged entries. */
+  /**
+   * The rumors that were set aside as unknown (quarantined) and that this version of the app can read. `unreadable` has
+   * the keys of the saved values that are damaged.
+   */
   readable(bowl: Bowl): {
     readonly rumors: readonly { readonly id: RumorId; readonly from: PeerId }[];
     readonly unreadable: readonly string[];

@@ -6,7 +6,10 @@ import { choicesIn, isConfigField, configPermissiveness, VERSIONS_KEY, versionsO
 import { mergeRegisters, nextVersion } from '../../base/register-crdt.ts';
 import type { Registers } from '../../base/register-crdt.ts';
 
-/** The choices of one run. The core saves their values, in the same event in which {@link save} saves the versions. */
+/**
+ * The config fields that the user chose for one agent, each with a version. The gossip core saves the values, in the
+ * same event in which {@link save} saves the versions.
+ */
 export class Choices {
   readonly #our: PeerId;
   #all: Registers;
@@ -16,14 +19,14 @@ export class Choices {
     this.#all = choicesIn((key) => saved.get(key), our);
   }
 
-  /** The user chose these fields on this device. */
+  /** Records that the user set these config fields on this device, and gives each a new version. */
   choose(change: object, nowMs: number): void {
     for (const [field, value] of Object.entries(change))
       this.#all = { ...this.#all, [field]: [value, nextVersion(this.#all[field]?.[1], this.#our, nowMs)] };
   }
 
   /**
-   * Merges other devices' choices.
+   * Merges the config fields that the user set on other devices.
    * @returns the fields with a new value or version; `undefined` if there are none
    */
   follow(theirs: Registers = {}): object | undefined {

@@ -21,7 +21,10 @@ export function heldValue({
   return { rumor: passedRumor(bytesOf(body), hops), successor: successor ?? null, deadlineMs, delivered };
 }
 
-/** The held rumors, and the keys of entries that are damaged or invalid for this code. */
+/**
+ * Reads the rumors held for proxy passing from the agent's saved values. `unreadable` has the keys of the values that
+ * are damaged, or invalid for this version of the app.
+ */
 export function readHeld(
   marks: MarkCodec,
   { saved, limits, agent }: Pick<Bowl, 'saved' | 'limits' | 'agent'>,

@@ -1,5 +1,6 @@
 /**
- * The peek paths at which the node reads the wrapper's state. They are not in wires.ts, because every page loads them.
+ * The peek paths at which the node reads the wrapper's state. They are apart from wires.ts, because every browser
+ * bundle loads these paths, even one without `withGossip`.
  */
 import type { Path } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';

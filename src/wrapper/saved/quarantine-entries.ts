@@ -1,4 +1,6 @@
-/** Reads quarantined rumors from the agent's saved values. */
+/**
+ * Reads quarantined rumors, which were set aside because their kind or mark is unknown, from the agent's saved values.
+ */
 import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
@@ -16,8 +18,8 @@ export interface SavedRumor {
 }
 
 /**
- * The quarantined rumors, and the keys of unreadable entries: another version may have saved them, or a limit may be
- * lower now.
+ * The quarantined rumors, and the keys of saved values that are unreadable: another release may have saved them, or a
+ * limit may be lower now.
  */
 export function readQuarantine({ saved, limits }: Bowl): {
   readonly entries: readonly SavedRumor[];
@@ -35,7 +37,7 @@ export function readQuarantine({ saved, limits }: Bowl): {
   return { entries: entries.sort((a, b) => a.order - b.order), unreadable };
 }
 
-/** Parses one saved entry; `undefined` if it is unreadable. */
+/** Parses the saved value of one quarantined rumor; `undefined` if it is unreadable. */
 export function readEntry(id: RumorId, value: unknown, maxPayloadBytes: number): SavedRumor | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const { order, from, rumor } = value as Readonly<Record<string, unknown>>;

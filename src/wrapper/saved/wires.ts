@@ -1,6 +1,6 @@
 /**
- * Gossip's own wires and keys. All of them start with `/~/gossip/`, which keeps them apart from those of the wrapped
- * agent.
+ * The wires that `withGossip` uses itself, and the keys of its saved values. All of them start with `/~/gossip/`, which
+ * keeps them apart from those of the wrapped agent.
  */
 import type { Wire } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';
@@ -15,10 +15,10 @@ export const PALS_WIRES: PrefixedNames<PalsList> = new PrefixedNames('/~/gossip/
 export const HEAR_WIRES: PrefixedNames<PeerId> = new PrefixedNames(`${RUMORS_PATH}/`, isPeerId);
 /** The wires of the pokes that hand a rumor to a proxy. */
 export const PASS_WIRES: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/pass/', isRumorId);
-/** The keys of rumors that are held for proxy passing. */
+/** The keys of the saved values for rumors that are held for proxy passing. */
 export const HELD_KEYS: PrefixedNames<RumorId> = new PrefixedNames(HELD_PATH, isRumorId);
 export const QUARANTINE_KEYS: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/kept/', isRumorId);
-/** The keys that mark the peers which have subscribed before. */
+/** The keys of the saved values that record which peers have subscribed before. */
 export const SUBSCRIBER_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/subscriber/', isPeerId);
 const PALS_TIMERS = new PrefixedNames('/~/gossip/retry/pals/', isPalsList);
 const HEAR_TIMERS = new PrefixedNames('/~/gossip/retry/hear/', isPeerId);
