@@ -16,7 +16,7 @@ export class ClosingWaits {
   readonly #timeoutMs: number;
   readonly #nudge: (peer: PeerId) => void;
 
-  /** @param nudge sends a barrier to a peer, which then acknowledges at once */
+  /** @param nudge sends a peer a barrier message, which makes it acknowledge at once what it has received */
   constructor(host: Host, clock: Clock, timeoutMs: number, nudge: (peer: PeerId) => void) {
     this.#host = host;
     this.#clock = clock;
@@ -42,7 +42,8 @@ export class ClosingWaits {
   }
 
   /**
-   * Like {@link flush} for several agents, including the events that they cause in each other. The result is by agent.
+   * Like {@link flush} for several agents, including the events that they cause in each other. Returns the
+   * unacknowledged rumors by the agent's name.
    */
   flushAll(names: readonly string[]): Promise<ReadonlyMap<string, Unacknowledged>> {
     return this.#flush(names, (done) => this.#host.barrier(() => this.#host.barrier(done)));

@@ -14,7 +14,7 @@ const MAX_DEPTH = 32;
  */
 export function copyPlain(data: unknown, copies?: Map<object, object>, depth = 0): unknown {
   if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data;
-  // Keeps a Buffer a Buffer. Its own `slice` would share the memory.
+  // `Uint8Array.prototype.slice` copies a Buffer into a Buffer, whereas a Buffer's own `slice` would share the memory.
   if (isBytes(data)) return Uint8Array.prototype.slice.call(data);
   if (!Array.isArray(data) && !isPlain(data)) return data;
   const known = copies?.get(data);

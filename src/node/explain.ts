@@ -28,7 +28,7 @@ export function explain(id: string, port: ExplainPort): Explanation | undefined 
   for (const [peer, isLinked] of peers)
     found.set(peer, refused(peer, route?.stops ?? refusal(peer) ?? (isLinked ? 'not-listening' : 'offline')));
   for (const each of route?.peers ?? rumors.waitingFor()) {
-    // An offline peer may have been excluded by `tell` since it left.
+    // A pal that is offline gets the rumor on its return, unless `tell` has excluded the pal meanwhile.
     const reason = each.state === 'away' ? refusal(each.peer) : undefined;
     found.set(each.peer, reason === undefined ? each : refused(each.peer, reason));
   }

@@ -1,6 +1,7 @@
 /**
- * Bootstraps a guest's overlay. Members find each other through pals, but a guest has no pal in the group, so it joins
- * the overlay through the member who admitted it.
+ * Connects a guest, a member who joined a group without becoming the inviter's pal, to the group's HyParView overlay.
+ * Members find each other through pals, but a guest has no pal in the group, so it joins the overlay through the member
+ * who admitted it.
  */
 import type { Observable } from 'rxjs';
 import { topicOf as topicOfGroup } from '../groups/keys/credentials.ts';

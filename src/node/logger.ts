@@ -66,7 +66,7 @@ export function logApp(given: Logger, clock: Clock, app: LoggedApp): void {
   const topic = app.name;
   app.events$.subscribe(({ name, peer, reason, count, error }) => {
     if (name.startsWith('pal-') || name in NODE_LEVELS) return; // The node logs these.
-    // The error of a handler or a schema may quote the message.
+    // Omit a reason that comes from an error of a handler or a schema, because it may quote the message's data.
     const safeReason = error !== undefined || name === 'invalid-data' ? undefined : reason;
     logger[ERRORS.has(name) ? 'error' : 'warn'](
       { topic, ...plain({ peer, reason: safeReason, count }), ...ofError(error) },

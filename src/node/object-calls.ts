@@ -4,7 +4,9 @@ import { HearsayError } from '../base/errors.ts';
 
 type Call = (data?: unknown) => Promise<void>;
 
-/** Builds `app.call`. The functions work without `this`, so a store can use them in place of its own methods. */
+/**
+ * Builds `app.call`. The functions work without `this`, so the wrapped object can use them in place of its own methods.
+ */
 export function callsOf(
   wrapped: WrappedObject,
   app: { poke(mark: string, data: unknown): Promise<void> },
@@ -12,7 +14,8 @@ export function callsOf(
   const callOf =
     (method: string): Call =>
     (data) => {
-      // Thrown, and not rejected, so that the outer method fails even if it ignores the promise.
+      // Throw instead of returning a rejected promise, so that the shared method which made this call fails even if it
+      // ignores the promise.
       if (wrapped.isInside())
         throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
           field: method,

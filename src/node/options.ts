@@ -161,7 +161,7 @@ export interface OverlayOptions {
 export interface CheckedOptions {
   readonly name: string | undefined;
   readonly listen: readonly string[];
-  /** The user did not say where to listen, so the node chooses a port. */
+  /** The user did not say where to listen, so the node chooses a TCP port. */
   readonly listensByDefault: boolean;
   readonly announce: readonly string[];
   readonly asksRouter: boolean;
@@ -216,8 +216,8 @@ const DURABILITIES: ReadonlySet<unknown> = new Set([undefined, 'process', 'power
 const CARRIES: ReadonlySet<unknown> = new Set(['pals', 'anybody', false]);
 const NEARBIES: ReadonlySet<unknown> = new Set(['pals', false]);
 /**
- * The valid ranges of `overlay`. One neighbour cannot connect a network, and an overlay asks 16 peers at a time. The
- * intervals are our choice.
+ * The valid ranges of `overlay`. With an active view of one, an overlay cannot be connected, and a node asks at most 16
+ * peers at a time to be its neighbours. The bounds of the interval are our choice.
  */
 const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> = new Map([
   ['activeViewSize', [2, 16]],
@@ -317,13 +317,13 @@ function overlayIn({ overlay = {} }: NodeOptions): OverlayOptions {
   return { ...overlay };
 }
 
-/** 32 bytes that only nodes with the password can derive. scrypt makes guessing slow; the network id is its salt. */
+/** Derives the network's 32-byte key from its password. scrypt makes guessing slow; the network id is its salt. */
 function networkKeyOf(password: string, network: string): Promise<Uint8Array> {
-  // A cost of 2^15 is OWASP's minimum for 32 MiB.
+  // With a cost of 2^15 (r = 8, p = 1), each guess of the password takes 32 MiB of memory.
   return primitives().scrypt(Buffer.from(password, 'utf8'), Buffer.from(`hearsay/1 network\0${network}`, 'utf8'), 15);
 }
 
-/** The default listener is a WebSocket, so it applies only if one of the transports supports those. */
+/** Whether the node opens its default listener: `listen` is absent, and one of the transports speaks WebSocket. */
 function listensByDefault({ listen, transports }: NodeOptions): boolean {
   return listen === undefined && (transports?.some(({ schemes }) => schemes.includes('ws')) ?? true);
 }

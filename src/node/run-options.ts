@@ -18,7 +18,10 @@ export interface InGroup {
    * members. `events$` emits `incomplete` and `complete` for each change.
    */
   readonly isComplete: boolean;
-  /** The size of the apps' messages. From 80 % on `events$` has `nearly-full`, and at `maxBytes` writes fail. */
+  /**
+   * The bytes that the messages of all apps in the group take, and their quota. At 80 % `events$` emits `nearly-full`,
+   * and at `maxBytes` writes fail.
+   */
   readonly storage: { readonly usedBytes: number; readonly maxBytes: number };
 }
 

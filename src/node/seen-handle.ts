@@ -8,7 +8,7 @@ import type { SeenEntry, Store } from '../store/store.ts';
 
 /** The seen-set of one agent. Get it with `node.seen(name)`. */
 export interface SeenHandle {
-  /** The entries on disk, oldest first, each id once. Cold. */
+  /** A cold Observable of the seen-set's entries on disk, oldest first, each rumor id once. */
   replay(): Observable<SeenEntry>;
   /**
    * Adds entries, which count as seen now. Resolves with their number once they are on disk.
@@ -20,7 +20,7 @@ export interface SeenHandle {
 
 const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-transfer.ts'));
 
-/** The number of entries in one commit, the same as for a transfer from a file. */
+/** The most entries that `restore` writes in one commit, the same as when a seen-set is restored from a file. */
 const BATCH_SIZE = 1000;
 
 export function seenHandle(store: Store, agent: string): SeenHandle {

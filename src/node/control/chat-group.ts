@@ -18,7 +18,8 @@ import type { RoleChange, ShownRoles } from './role-changes.ts';
 /** How many stored messages a chat shows first (our choice: a screen). */
 const LATEST = 20;
 /**
- * How long to wait for a file's progress (our choice). A local file reports it in time, and an unrequested one never.
+ * How long {@link isHere} waits for a file's first report of progress (our choice). A file on this computer reports
+ * within this time. A file whose download was never requested does not report at all.
  */
 const PROGRESS_MS = 1_000;
 
@@ -32,7 +33,9 @@ export interface ChatGroup {
   readonly news$: Observable<ChatUpdate>;
   send(text: string): Promise<unknown>;
   invite(options: ChatInvite): Promise<string>;
-  /** See {@link changeGroup}. */
+  /**
+   * Changes the group's members, roles or mutes. Resolves with the names of offline members who prevented the change.
+   */
   change(change: ChatChange): Promise<readonly string[]>;
   sendFile(path: string): Promise<unknown>;
   /** Resolves with the local path of an attachment, once it is complete. */
@@ -40,9 +43,9 @@ export interface ChatGroup {
   /** Whether the attachment is complete on this computer, so {@link find} needs no peer. */
   has(attachment: Attachment): Promise<boolean>;
   /**
-   * Emits the names of the members who are missing a message that the user sent while, or before, they were online. It
-   * counts from the subscription on. Present only if the node ends with the command, and empty in groups without
-   * receipts.
+   * Emits the names of the members who have not confirmed the user's latest message, among those who are online now or
+   * were online after it was sent. Only presence since the subscription began is considered. Present only if the node
+   * ends with the command, and empty in groups without receipts.
    */
   readonly lacking$?: Observable<readonly string[]>;
 }
@@ -73,7 +76,9 @@ export interface ChatPeople {
   readonly roles?: ShownRoles;
 }
 
-/** An update for the chat. `taken-back` and `changed` concern one of the latest messages. */
+/**
+ * An update for the chat. `taken-back` and `changed` report the deletion or the edit of one of the last 20 messages.
+ */
 export type ChatUpdate =
   | ({ readonly type: 'people' } & ChatPeople)
   | { readonly type: 'event'; readonly event: GroupEvent }
@@ -119,7 +124,8 @@ export async function changeGroup(group: Group, change: ChatChange): Promise<rea
 
 /**
  * Lists the members who are missing the user's messages.
- * @param due by person: the id of the user's last new message when they were last online. This call updates it
+ * @param due for each person, the id of the user's newest message at the time when that person was last seen online.
+ *   This function updates the map
  */
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
@@ -168,7 +174,7 @@ export function updatesOf(group: Group): Observable<ChatUpdate> {
 
 function changesIn(latest: readonly Message[], history: readonly Message[]): readonly ChatUpdate[] {
   const pairs = latest.map((before) => [before, history.findLast(({ id }) => id === before.id)] as const);
-  // An upgrade replaces the group's whole history, which must not be shown as take-backs.
+  // An upgrade to group protocol v3 replaces the group's whole history, which must not be shown as take-backs.
   if (pairs.length > 1 && pairs.every(([, now]) => now === undefined)) return [];
   return pairs.flatMap(([before, now]): readonly ChatUpdate[] => {
     if (now === undefined) return before.from.me ? [] : [{ type: 'taken-back', ...before }];

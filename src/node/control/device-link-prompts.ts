@@ -5,7 +5,10 @@
 import { filter, firstValueFrom, Observable, Subject, takeUntil } from 'rxjs';
 import type { Me, Newcomer } from '../../groups/devices/me.ts';
 
-/** The replies to a `link` request: first the link, then each device that asks to be admitted with it. */
+/**
+ * The replies to a `link` request: first the invite link for a new device, then each device that asks to be admitted
+ * with it.
+ */
 export type DeviceLinkUpdate =
   { readonly type: 'link'; readonly link: string } | ({ readonly type: 'newcomer' } & Newcomer);
 
@@ -17,14 +20,17 @@ export interface LinkAnswer {
 
 export class DeviceLinkPrompts {
   readonly #me: Pick<Me, 'link' | 'devices' | 'devices$'>;
-  /** The open prompts, by code. `Me.link` bounds their number. */
+  /** The unanswered prompts, by the confirmation code that both devices show. `Me.link` bounds their number. */
   readonly #asked = new Map<string, (isOurs: boolean) => Promise<void>>();
 
   constructor(me: Pick<Me, 'link' | 'devices' | 'devices$'>) {
     this.#me = me;
   }
 
-  /** Creates a link, which admits no device once its subscriber has unsubscribed. */
+  /**
+   * Creates an invite link for a new device of the user, and emits each device that uses it. Once the subscriber has
+   * unsubscribed, the link admits no device.
+   */
   open(): Observable<DeviceLinkUpdate> {
     return new Observable((subscriber) => {
       const codes: string[] = [];

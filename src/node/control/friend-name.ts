@@ -14,5 +14,5 @@ export function friendName(pals: Pick<HearsayNode['pals'], 'people'>, peer: stri
   return called ?? name ?? (lists.filter((list) => list !== CONNECT_LIST).join(', ') || undefined);
 }
 
-/** The label of the peers of `hearsay up --connect`. */
+/** The label that `hearsay up --connect` gives the peers which it adds as pals. */
 export const CONNECT_LIST = 'connect';

@@ -7,7 +7,7 @@ export function openControl(_dir: string, _port: ControlPort): Promise<ControlSe
   return Promise.resolve(undefined);
 }
 
-/** A browser's storage has no directory that could be copied, so it has no id. */
+/** On Node, this id tells a node's directory from a copy of it. A browser has no such directory, and so no id. */
 export function folderId(_dir: string): Promise<string | undefined> {
   return Promise.resolve(undefined);
 }

@@ -8,16 +8,16 @@ import type { RemotePort } from './remote-config.ts';
 
 /** The name of the agent that knows the address of the node's web page. */
 export const PAGE = 'page';
-/** The name of the agent in which `hearsay up` holds its period and connections. */
+/** The name of the agent that holds the settings of `hearsay up` itself: `period`, `update` and `connect`. */
 export const UP = 'hearsay/up';
 
 /** The address of a node's web page. */
 export interface PageAddress {
-  /** The address with the page's secret key. */
+  /** The page's URL, including the secret that grants access to the page. */
   readonly url: string;
   /**
-   * A fresh single-use address for a browser's command line, which other users can see. It has no key, and works until
-   * it is used or a newer one is made.
+   * A fresh single-use address to open a browser with, since other users of the computer can see a command line. It
+   * omits the page's secret, and works until it is used or a newer one is made.
    */
   readonly urlOnce: string;
 }
@@ -40,7 +40,7 @@ export interface ControlPort {
   readonly page: () => PageAddress | undefined;
   /** For each pal, the node's next step towards a link, or a better link. */
   readonly outlook: () => readonly PalOutlook[];
-  /** The data that this node stores as a keeper for friends' groups; `undefined` if it is no keeper. */
+  /** How much this node stores as a keeper for friends' groups; `undefined` if it is no keeper. */
   readonly kept: () => KeeperUsage | undefined;
   /** Access to the config of agents on other nodes. */
   readonly remote: RemotePort;

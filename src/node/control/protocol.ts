@@ -12,10 +12,13 @@ import type { LinkAnswer } from './device-link-prompts.ts';
 import { roleChange } from './role-schema.ts';
 import type { ChatChange } from './chat-group.ts';
 
-/** A peer id, a topic or a label. The node checks the rest. */
+/** The schema of a short string, such as a peer id, a topic or a label. The handler validates the content. */
 const text = z.string().max(512);
 
-/** All requests. Each comment names the result, unless it is `null`. `request-handler.ts` declares the larger types. */
+/**
+ * All requests. The comment on each request names its result, unless the result is `null`. `request-handler.ts`
+ * declares the larger types.
+ */
 export type ControlRequest =
   /**
    * `status` returns `NodeStatus`, and `peers` all `PeerRow`s. `nearby` returns the people who look for friends, as
@@ -24,17 +27,23 @@ export type ControlRequest =
    */
   | { readonly do: 'status' | 'peers' | 'nearby' | 'page' | 'backup' }
   | { readonly do: 'rename'; readonly name: string }
-  /** Streams each `DeviceLinkUpdate` until the client leaves. With `answer`, it answers a prompt and returns `null`. */
+  /**
+   * Links a new device to the user: streams each `DeviceLinkUpdate` until the client leaves. With `answer`, it answers
+   * a prompt and returns `null`.
+   */
   | { readonly do: 'link'; readonly answer?: LinkAnswer | undefined }
-  /** `person` is an `id` from `nearby`. Returns `{ peer, code }` once that person has greeted this node, too. */
+  /**
+   * Begins to befriend somebody in the local network. `person` is an `id` from `nearby`. Returns `{ peer, code }` once
+   * that person has greeted this node, too.
+   */
   | { readonly do: 'greet'; readonly person: string }
-  /** Returns once the peer has accepted this node, too. */
+  /** Befriends a peer after `greet`. Returns once the peer has accepted this node, too. */
   | { readonly do: 'accept'; readonly peer: string }
-  /** Returns the link of a new invite. */
+  /** Creates an invite to become pals, and returns its link. */
   | { readonly do: 'invite'; readonly ttlMs: number; readonly people?: number | undefined }
   /** Cancels one invite, or all invites without `link`. */
   | { readonly do: 'uninvite'; readonly link?: string | undefined }
-  /** Returns the peer id of the inviter. */
+  /** Redeems an invite to become pals, and returns the peer id of the inviter. */
   | { readonly do: 'redeem'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string; readonly lists: readonly string[] }
   /** Returns the `PalRow` of each pal, or with `list` only of the pals with that label. */
@@ -56,15 +65,21 @@ export type ControlRequest =
     }
   /** Sends a message, and returns once it is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
-  /** Returns the names of the offline members if they prevented the change, and otherwise an empty list. */
+  /**
+   * Changes a group's members, roles or mutes. Returns the names of the offline members if they prevented the change,
+   * and otherwise an empty list.
+   */
   | { readonly do: 'change-group'; readonly group: string; readonly change: ChatChange }
-  /** Returns all `SavedBackup`s. With `revoke`, it revokes that backup and returns each `StillThere`. */
+  /**
+   * Returns all `SavedBackup`s. With `revoke`, it revokes the backup of that id, and returns the groups in which that
+   * backup still works (`StillThere`).
+   */
   | { readonly do: 'backups'; readonly revoke?: string | undefined }
   /** Sends a local file, given by its absolute path. */
   | { readonly do: 'send-file'; readonly group: string; readonly path: string }
   /** `find-file` returns the local path of an attachment once it is complete. `has-file` says whether it is now. */
   | { readonly do: 'find-file' | 'has-file'; readonly group: string; readonly attachment: Attachment }
-  /** Both return the config, after the change if there is one. */
+  /** `config-get` and `config-set` both return an agent's gossip config, the latter after applying `change`. */
   | ({ readonly do: 'config-get' } & ConfigTarget)
   | ({ readonly do: 'config-set'; readonly change: Readonly<Record<string, unknown>> } & ConfigTarget);
 

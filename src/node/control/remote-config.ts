@@ -17,7 +17,7 @@ export interface RemotePort {
 }
 
 /**
- * @param change without it, the config is only read
+ * @param change the fields to change; `undefined` only reads the config
  * @returns the config, after the change
  * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if this node is no admin or the agent is not
  *   running, `unreachable`, `bad-config`

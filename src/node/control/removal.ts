@@ -13,7 +13,10 @@ export function removeMember(
   return orAway(group.remove(person, { now, ...(unfriend && { unfriend }) }));
 }
 
-/** @returns the names of the offline members if they made the call fail; empty on success */
+/**
+ * @returns the names of the offline members if `call`, a change of membership, failed because they are offline; empty
+ *   on success
+ */
 export async function orAway(call: Promise<void>): Promise<readonly string[]> {
   try {
     await call;

@@ -40,7 +40,7 @@ export interface NodeStatus {
   readonly outlook: readonly PalOutlook[];
   /** The names of connected friends, by peer id. A node of an earlier release sends none. */
   readonly names?: Readonly<Record<string, string>>;
-  /** The data that this node stores as a keeper for friends' groups. */
+  /** How much this node stores as a keeper for friends' groups. */
   readonly kept?: KeeperUsage;
   readonly links: readonly Link[];
   readonly metrics: NodeMetrics;
@@ -59,7 +59,10 @@ export interface PeerRow {
 /** A row of `pals list`: one person. */
 export interface PalRow extends PeerRow {
   readonly connected: boolean;
-  /** Whether the peer acknowledged being added. Absent if it has not answered, or the user has not added it. */
+  /**
+   * Whether the peer acknowledged that the user added it as a pal. Absent if it has not answered, or the user has not
+   * added it.
+   */
   readonly acknowledged?: boolean;
   readonly lists: readonly string[];
   /** The person's name in one of the user's groups. */
@@ -241,7 +244,7 @@ export class RequestHandler {
       });
   }
 
-  /** Applies a change, if there is one, and returns the config. */
+  /** Handles `config-get` and `config-set`: applies the change, if any, and returns the agent's gossip config. */
   async #config(request: Extract<ControlRequest, ConfigTarget>): Promise<unknown> {
     const { topic, peer } = request;
     const change = request.do === 'config-set' ? request.change : undefined;

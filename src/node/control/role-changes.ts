@@ -6,7 +6,7 @@ import { peerId } from '../../base/ids.ts';
 import { orAway } from './removal.ts';
 
 export type RoleChange =
-  /** With `now: false`, nobody becomes a reader while members are offline. */
+  /** Sets a person's role. With `now: false`, making somebody a reader fails while members are offline. */
   | {
       readonly type: 'role';
       readonly person: string;

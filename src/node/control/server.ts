@@ -15,8 +15,8 @@ import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';
 
 /**
- * The handler loads on demand, since most nodes never get a request. `lazily` retains its function, so that must not
- * capture a node.
+ * Loads the request handler on demand, since most nodes never get a request. It is at module level because `lazily`
+ * retains its callback, which must not keep a node from being garbage-collected.
  */
 const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
 
@@ -36,7 +36,7 @@ const MAX_WAITING = 1_000;
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for a path that is too long, `HEARSAY_LISTEN_FAILED`
  */
 export async function openControl(dir: string, port: ControlPort): Promise<ControlServer | undefined> {
-  // Use the global, since importing `node:process` opens the standard streams, which adds 8 ms to each start.
+  // Use the global `process`, since importing `node:process` opens the standard streams, which adds 8 ms to each start.
   if (process.platform === 'win32') return undefined;
   const path = controlPath(dir);
   await rm(path, { force: true });
@@ -88,8 +88,8 @@ async function listen(server: Server, path: string): Promise<void> {
     server.once('error', (cause) => reject(failed(cause)));
     server.listen(path, resolve);
   });
-  // Until this call, the folder's mode keeps other users out. A umask would avoid the gap, but it affects all files of
-  // the process, and cannot be set in a worker.
+  // Restrict the socket to its owner. Until this `chmod`, the folder's mode keeps other users out. A umask would make
+  // the socket private from its creation, but it affects all files of the process, and cannot be set in a worker.
   await chmod(path, 0o600).catch(() => undefined);
 }
 

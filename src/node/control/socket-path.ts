@@ -2,7 +2,10 @@
 import { join, relative } from 'node:path';
 import { expect } from '../../base/errors.ts';
 
-/** The bound on one request. Its longest field, an invite, has at most 6,000 characters. */
+/**
+ * The most bytes in one request on the control socket. A request's longest field, an invite, has at most 6,000
+ * characters.
+ */
 export const MAX_REQUEST_BYTES = 16_384;
 
 /** The longest path of a Unix socket. macOS allows the least: 104 bytes with the final zero. */
@@ -22,7 +25,9 @@ export function controlPath(dir: string): string {
   return shortest;
 }
 
-/** Whether an argument is meant as a link, even as a wrong one, and not as the name of a group or a peer id. */
+/**
+ * Whether an argument is meant as an invite link, even a malformed one, and not as the name of a group or a peer id.
+ */
 export function isMeantAsLink(text: string): boolean {
   return /hearsay(:|%3a)|:\/\//i.test(text);
 }

@@ -1,7 +1,7 @@
 /**
- * One run of a wrapped agent in a group. The group encrypts, stores and replicates. This adds exactly-once processing:
- * a transactional outbox for the agent's messages, and a record of those that it has handled. Both change in the commit
- * of the agent's own changes.
+ * One run of a wrapped agent in a group. The group encrypts, stores and replicates the agent's messages. This class
+ * adds exactly-once processing: a transactional outbox for the agent's messages, and a record of those that it has
+ * handled. Both change in the commit of the agent's own changes.
  */
 import { refuse, save } from '../../base/agent.ts';
 import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../base/agent.ts';
@@ -33,7 +33,10 @@ import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf } from './message.t
 import type { AppMessage } from './message.ts';
 import { TransactionalOutbox } from './outbox.ts';
 
-/** Counts revocations. It salts the seen-set, so that the data of a revoked message can be published again. */
+/**
+ * The key of the saved count of revoked messages. The count salts the ids in the seen-set, so that the data of a
+ * revoked message can be published again.
+ */
 const REVOCATIONS = '/~/group/revocations';
 
 export type RuleOf = (mark: string) => RuledMark | undefined;
@@ -45,9 +48,12 @@ export class AgentRun implements GroupRun {
   readonly #ruleOf: RuleOf;
   readonly #channel: AppChannel;
   readonly #session: string;
-  /** The number of this device's last message in this session. */
+  /** The sequence number of the last message that the agent has published since it started (its session). */
   #number = 0;
-  /** The number of queued revocations. Their messages still count as handled, and may be delivered again afterwards. */
+  /**
+   * How many revocations wait in the agent's queue. Their messages are still recorded as handled, but may need delivery
+   * again after the revocation, so while this is above 0 handled messages are queued too.
+   */
   #revoking = 0;
   readonly #handled: HandledMessages;
   readonly outbox: TransactionalOutbox;
@@ -103,12 +109,18 @@ export class AgentRun implements GroupRun {
     });
   }
 
-  /** Reconciles within an event, so that no handler is halfway through a message. */
+  /**
+   * Returns a task that reconciles the handled messages with the group's log. It runs as an event of the agent, so that
+   * no handler is halfway through a message.
+   */
   reset(): readonly Task[] {
     return [() => void this.#channel.queue(this.#reconcile())];
   }
 
-  /** Makes the set of handled messages equal to that in the log: revokes what is gone, and delivers what is new. */
+  /**
+   * Makes the set of handled messages equal to the app's messages in the group's log: revokes what is gone, and
+   * delivers what is new.
+   */
   #reconcile(): readonly Task[] {
     const channel = this.#channel;
     const { entries } = channel.log;
@@ -133,7 +145,10 @@ export class AgentRun implements GroupRun {
     this.outbox.stop();
   }
 
-  /** Delivers one message to the agent. A message that this code cannot read stays unhandled until the next start. */
+  /**
+   * Delivers one message to the agent. A message that this version of the app cannot read stays unhandled until the
+   * next start.
+   */
   #deliver(message: LoggedMessage, bowl: Bowl): Effects {
     if (this.#handled.has(message)) return undefined;
     const { mark, by, device: src } = message;
@@ -151,7 +166,7 @@ export class AgentRun implements GroupRun {
   }
 
   /**
-   * Tells the agent that a handled message no longer counts.
+   * Tells the agent that a message which it has handled was revoked, as after the removal of its author.
    * @param message `undefined` if the group no longer has its content
    */
   #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
@@ -171,7 +186,7 @@ export class AgentRun implements GroupRun {
 
   /**
    * Forwards the inner agent's effects to the host.
-   * @param own this run's effects, which apply even if the handler refuses
+   * @param own the effects that this class adds, which apply even if the handler refuses
    */
   #forward(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
     const each: Transform = (given, now) => this.#transform(given, now, own);
@@ -233,9 +248,9 @@ export class AgentRun implements GroupRun {
 }
 
 /**
- * Builds a lookup from the name of a handled message to the message. Its device may belong to another person by now:
- * then the message is revoked under its previous name, and delivered under its new one. If several devices claim the
- * name, the lookup finds none.
+ * Builds a lookup from the name of a handled message (person, session and number) to the message. The authoring device
+ * may belong to another person by now: then the message is revoked under its previous name, and delivered under its new
+ * one. If several devices claim the name, the lookup finds none.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();

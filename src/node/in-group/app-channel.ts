@@ -33,9 +33,9 @@ export const TASK_WIRE = '/~/group/task';
 export interface GroupRun extends WrappedRun {
   /** True while a shared method is on the stack. */
   readonly isInside: boolean;
-  /** Returns the tasks for entries that are new in the log. */
+  /** Returns the tasks that deliver new entries of the group's log to the app. */
   added(entries: readonly Entry[]): readonly Task[];
-  /** Returns the tasks for an arbitrary change: entries were revoked, or the log was replaced. */
+  /** Returns the tasks that bring the app up to date after entries were revoked, or the group's log was replaced. */
   reset(revoked: readonly Entry[]): readonly Task[];
   /** Resolves once the group has accepted or refused all messages that the agent has committed. */
   flush(): Promise<void>;
@@ -65,12 +65,15 @@ export class AppChannel {
     return this.#group.shell!;
   }
 
-  /** Identifies the log. The name changes when a private group is merged into a friend's. */
+  /** Identifies the group's log. The name changes when a group that the user had alone is merged into a friend's. */
   get logName(): string {
     return this.#shell.name;
   }
 
-  /** The entries of all apps. Each is decoded lazily, when a field other than its number is read. */
+  /**
+   * The group's log of app messages, which all apps in the group share. Each entry is decoded lazily, when a field
+   * other than its number is read.
+   */
   get log(): AppLog<Entry> {
     return this.#shell.apps.log;
   }
@@ -84,12 +87,17 @@ export class AppChannel {
     return ownerOf(this.#shell.members, device);
   }
 
-  /** The entries that readers wrote, which are in the log but have no effect. `undefined` in a group without roles. */
+  /**
+   * The void entries: those that members wrote while their role was reader. They are in the group's log, but have no
+   * effect. `undefined` in a group without roles.
+   */
   get voids(): VoidRanges | undefined {
     return this.#group.protocol.roles?.voidRangesOf(this.#shell.members);
   }
 
-  /** Whether an entry is still in the log and not void. A notification of it may predate its revocation. */
+  /**
+   * Whether an entry is still in the group's log and not void. It may have been revoked since the group announced it.
+   */
   counts(entry: Entry): boolean {
     return this.log.get(entry.author, entry.number) !== undefined && this.voids?.hides(entry) !== true;
   }
@@ -103,7 +111,10 @@ export class AppChannel {
     return this.#signed(messageIn(this.app, entry), entry.author);
   }
 
-  /** This device's messages from the group that this one replaced, which wait to be appended again. */
+  /**
+   * This device's messages from a group that the current one replaced, as in a merge. They wait to be appended to the
+   * current group's log.
+   */
   waiting(): readonly LoggedMessage[] {
     return pendingCopiesIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
   }
@@ -119,14 +130,14 @@ export class AppChannel {
     return [...removed, ...hidden].flatMap((entry) => this.readRevoked(entry) ?? []);
   }
 
-  /** The id that the app sees. It is the same at every member. */
+  /** The id under which the app sees a message. It is the same at every member. */
   idOf({ by, session, number }: Pick<LoggedMessage, 'by' | 'session' | 'number'>): RumorId {
     return rumorId(this.app, 'gossip-entry', new TextEncoder().encode(`${by}/${session}/${number}`));
   }
 
   /**
    * Checks that a message can be appended. Call it before changing any state.
-   * @param bytes the size of `data`, plus that of other messages on their way to the log
+   * @param bytes the size of `data`, plus that of other messages that wait to be appended to the group's log
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` for a deleted file,
    *   `HEARSAY_REFUSED` for a reader
    */
@@ -153,8 +164,8 @@ export class AppChannel {
   }
 
   /**
-   * Like {@link append}, but the messages of one turn share an event of the group, as those of `group.send` do. The log
-   * has the message after a microtask, or after {@link flush}.
+   * Like {@link append}, but the messages of one turn share an event of the group, as those of `group.send` do. The
+   * group's log has the message after a microtask, or after {@link flush}.
    * @param bytes the size of the message's data
    */
   appendBatched(message: AppMessage, bytes: number): Promise<void> {
@@ -163,7 +174,7 @@ export class AppChannel {
     return this.#group.append(entryContentOf(this.app, message), true);
   }
 
-  /** Puts the batched messages into the log now. */
+  /** Appends the messages from {@link appendBatched} to the group's log now. */
   flush(): void {
     this.#shell.flush();
   }

@@ -8,7 +8,10 @@ import type { Grant } from '../../groups/membership/grants.ts';
 import type { MembershipLog } from '../../groups/membership/membership-log.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** A cache by list of grants: the owners of the devices that have yet to agree. */
+/**
+ * A cache, keyed by a group's list of grants. It maps each new device that has not yet signed its agreement to join a
+ * person to the id of that person.
+ */
 const found = new WeakMap<readonly Grant[], ReadonlyMap<PeerId, PeerId>>();
 
 export function ownerOf({ members, grants }: Pick<MembershipLog, 'members' | 'grants'>, device: PeerId): PeerId {
@@ -21,6 +24,6 @@ function claimsIn(grants: readonly Grant[]): ReadonlyMap<PeerId, PeerId> {
   const devices = new Map(grants.map(({ id, device }) => [id, device]));
   const settled = new Set(grants.filter((grant) => !isUnanswered(grant)).map(({ device }) => device));
   const claimed = grants.filter(({ device }) => !settled.has(device));
-  // Reversed, so that a device's first grant wins.
+  // Reverse the grants, because a Map keeps the last value for a key, and a device's first grant must win.
   return new Map(claimed.reverse().map((grant) => [grant.device, devices.get(claimantOf(grant))!]));
 }

@@ -31,7 +31,7 @@ export class GroupHost {
   readonly #host: Pick<Host, 'after' | 'deliver'>;
   readonly #channel: AppChannel;
   run: GroupRun | undefined;
-  /** The pending tasks: at most one for each entry of the log, and one for each message in the outbox. */
+  /** The pending tasks: at most one for each entry of the group's log, and one for each message in the outbox. */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
   #isPumping = false;
   /** The person of each authoring device at the last check, to detect when one changes. */
@@ -67,7 +67,7 @@ export class GroupHost {
           ? (sign.data as Task)(there(bowl))
           : agent.onAgent?.(wire, sign, there(bowl)),
       onWake: (wire, bowl) => agent.onWake?.(wire, there(bowl)),
-      // Between a failure of the disk and the restart there is no run.
+      // Answer no peek between a failed commit and the agent's restart: the app has no state in that time.
       onPeek: (path, bowl) => (audiences.has(bowl.run) ? agent.onPeek?.(path, there(bowl)) : undefined),
       onFail: (error, bowl) => agent.onFail?.(error, there(bowl)),
       onStop: (over) => {
@@ -93,7 +93,7 @@ export class GroupHost {
 
   /** Resolves once the agent has handled all messages that the group has now. */
   async caughtUp(): Promise<void> {
-    // Wait twice, because an agent's first task queues the others.
+    // Wait twice, because an agent's first task only queues the tasks that deliver the stored messages.
     await this.#queue([() => undefined]);
     await this.#queue([() => undefined]);
   }
@@ -116,19 +116,22 @@ export class GroupHost {
           : unloggedRun(target, code, channel, bowl);
     this.run = run;
     this.#hasOtherPeople();
-    // An object needs no such task, because it replays the log in its first event.
+    // An agent catches up with the group's log in a task. A logged object replays that log in its first event instead.
     if (run instanceof AgentRun) void this.#queue(run.reset());
     return run;
   }
 
-  /** Whether an author, or this device, belongs to another person than at the last call. */
+  /** Whether an author, or this device, belongs to another person than when this method last ran. */
   #hasOtherPeople(): boolean {
     const [channel, before] = [this.#channel, this.#people];
     this.#people = new Map([channel.our, ...channel.log.lines.keys()].map((one) => [one, channel.personOf(one)]));
     return [...this.#people].some(([device, person]) => (before.get(device) ?? person) !== person);
   }
 
-  /** Resolves once the events of these tasks are committed, or the run is over. Later tasks do not hold it up. */
+  /**
+   * Resolves once the events of these tasks are committed, or the app has stopped or restarted. Tasks that are queued
+   * later do not delay the promise.
+   */
   #queue(tasks: readonly Task[]): Promise<void> {
     const { run } = this;
     if (run === undefined || tasks.length === 0) return Promise.resolve();
@@ -143,7 +146,7 @@ export class GroupHost {
     this.#isPumping = true;
     while (this.#tasks.length > 0) {
       for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
-        // The agent's queue outlives a run, so the tasks of a previous run are skipped.
+        // The agent's event queue survives a restart of the agent, so skip the tasks that were queued before one.
         const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
         this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
       }

@@ -6,9 +6,15 @@ import type { LoggedMessage } from './app-channel.ts';
 import { adding, has, numbersIn, without } from './ranges.ts';
 import type { Ranges } from './ranges.ts';
 
-/** The key prefix. A person and a session follow, and the value holds the handled numbers of that session. */
+/**
+ * The key prefix of the saved values. An author's person id and a session (one start of the author's app) follow. The
+ * value holds the sequence numbers of that session's handled messages, as ranges.
+ */
 const HANDLED = '/~/group/handled/';
-/** Stands in keys for this device's user, whose id changes when a private group is merged into a friend's. */
+/**
+ * Replaces the person id of this device's user in the keys of saved values, because that id changes when a group that
+ * the user had alone is merged into a friend's.
+ */
 const ME = 'me';
 
 export type MessageName = Pick<LoggedMessage, 'by' | 'session' | 'number'>;
@@ -60,7 +66,8 @@ export class HandledMessages {
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
     const key = `${HANDLED}${by}/${session}`;
-    // This device may have handled another device's messages before both counted as the same person.
+    // Keep using a saved value under the person id, if there is one: this device may have handled another device's
+    // messages before the two devices were linked as one person.
     return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

@@ -1,9 +1,9 @@
-/** Reports whether the app log of a group is complete and within its quota, as values and as events. */
+/** Reports whether a group's log of app messages is complete and within its quota, as values and as events. */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { InGroup } from '../run-options.ts';
 
-/** The share of the limit from which apps are warned (our choice). */
+/** The share of a group's quota for app messages from which apps get the event `nearly-full` (our choice). */
 const NEARLY_FULL_SHARE = 0.8;
 
 export class LogStatus implements InGroup {
@@ -38,7 +38,9 @@ export class LogStatus implements InGroup {
     return warnings;
   }
 
-  /** Returns the warnings that are new since the last call, and `complete` once the log is repaired. */
+  /**
+   * Returns the warnings that are new since the last call, and `complete` once the missing app messages have arrived.
+   */
   changes(): readonly AgentEvent[] {
     const [before, { warnings }] = [this.#reported, this];
     this.#reported = warnings.map(({ name }) => name);

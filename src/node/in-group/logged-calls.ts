@@ -19,16 +19,22 @@ export interface GroupCall extends OrderedCall {
   readonly message: LoggedMessage;
 }
 
-/** A prefix of one device's app entries: its length, its last number, the device's person, and which were void. */
+/**
+ * Describes the first entries of one device in the group's log of app messages: how many they are, the number of the
+ * last, the device's person, and a fingerprint of which of them were void.
+ */
 type Prefix = readonly [length: number, number: number, person: PeerId, voids?: string];
 
 interface SavedSnapshot extends Snapshot {
   readonly log: string;
-  /** The covered prefix of each device. Apart from duplicates, their calls are exactly those of the snapshot. */
+  /**
+   * For each device, the prefix of its entries that the snapshot covers. Apart from duplicates, the calls in these
+   * prefixes are exactly those of the snapshot.
+   */
   readonly prefixes: Readonly<Record<PeerId, Prefix>>;
 }
 
-/** The entries of one device from an index on, as they were read. */
+/** One device's entries in the group's log of app messages, from index `from` on, as they were at the last read. */
 interface Tail {
   readonly device: PeerId;
   readonly person: PeerId;
@@ -44,12 +50,12 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppChannel;
   /**
-   * The log as it was last read, since it may grow while a replay waits for a method. `undefined` if no snapshot can
-   * describe it.
+   * The group's log as it was last read. A snapshot must describe this reading, since the log may grow while a replay
+   * waits for a method. `undefined` while calls wait to be appended again, which a snapshot cannot describe.
    */
   #reading:
     { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
-  /** By id: the calls that were last read from the log, and those applied since. */
+  /** The calls that the object has, by id: those of the last read from the group's log, and those applied since. */
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 
   /** @param saved the agent's saved values, as a live view for one run */
@@ -58,7 +64,10 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     this.#channel = channel;
   }
 
-  /** The saved snapshot; `undefined` if a revocation or a filled gap has changed its part of the log. */
+  /**
+   * The saved snapshot; `undefined` if the entries that it covers have changed since: one was revoked or became void, a
+   * missing one arrived, or a device now belongs to another person.
+   */
   get snapshot(): SavedSnapshot | undefined {
     const channel = this.#channel;
     const snapshot = this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined;
@@ -113,7 +122,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     const { by, count, mark: method } = message;
     const name = nameOf(message);
     const id = `${name}/${by}`;
-    // `key` omits the user's own id, which changes when a private group is merged into a friend's.
+    // `key` omits the user's own id, which changes when a group that the user had alone is merged into a friend's.
     return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
   }
 

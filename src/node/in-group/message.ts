@@ -13,11 +13,15 @@ import type { Schema } from '../../marks/schema.ts';
 import type { Random } from '../../base/random.ts';
 
 /**
- * A message is identified by its author's person, `session` and `number`. Its position in the log does not identify it,
- * because it can be appended twice: after a crash, in the repair of a fork, or when a private group is merged.
+ * A message is identified by its author's person, `session` and `number`. Its position in the group's log does not
+ * identify it, because it can be appended twice: after a crash, in the repair of a fork, or when one group is merged
+ * into another.
  */
 export interface AppMessage {
-  /** A random id that is new at each start of the app, so a node on an outdated copy of its data reuses no name. */
+  /**
+   * A random id that is new at each start of the app, so a node on an outdated copy of its data reuses no message
+   * identifier.
+   */
   readonly session: string;
   /** The message's sequence number in its session, from 1. */
   readonly number: number;
@@ -27,7 +31,7 @@ export interface AppMessage {
   readonly count: number;
 }
 
-/** The largest overhead of an entry, in bytes: author, signature, link, numbers, mark and id. */
+/** The largest overhead of an entry, in bytes: author, signature, hash of the previous entry, numbers, mark and id. */
 export const ENTRY_OVERHEAD_BYTES = 384;
 /** The nesting depth that an entry adds around the data: its body, and the array with the mark. */
 const ENTRY_DEPTH = 2;
@@ -69,7 +73,7 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   if (schema === undefined)
     throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
   const checked = checkToSend(schema, data);
-  // A method may take no argument.
+  // Encode `undefined` as no bytes, because a shared method may take no argument.
   if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
   if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
   const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;

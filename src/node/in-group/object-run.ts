@@ -23,7 +23,7 @@ export class ObjectRun implements GroupRun {
   readonly #calls: LoggedCalls;
   readonly #replica: ObjectReplica<GroupCall>;
   readonly #session: string;
-  /** The number of this device's last call in this session. */
+  /** The sequence number of the last local call since the app started (its session). */
   #number = 0;
   /** The local call whose method has not returned yet. If its event times out, the call must not be published. */
   #pending: GroupCall | undefined;
@@ -150,7 +150,7 @@ export class ObjectRun implements GroupRun {
     );
   }
 
-  /** Takes a snapshot if one is due. */
+  /** Replays the calls if a snapshot is due or they were applied out of order, and adds the replay's effects. */
   #settle(effects: readonly Effect[], bowl: Bowl): Result {
     const replica = this.#replica;
     return replica.isReplayDue ? andThen(replica.replay(bowl), (replayed) => [...effects, ...replayed]) : effects;
@@ -165,7 +165,9 @@ export class ObjectRun implements GroupRun {
     };
   }
 
-  /** Reports a received call, unless its argument does not fit its schema: applying that one reports `call-failed`. */
+  /**
+   * Reports a received call, unless its argument does not fit its schema: applying such a call reports `call-failed`.
+   */
   #received(call: GroupCall, { isFollowed }: Bowl): readonly Effect[] {
     if (isFollowed === false) return [];
     const { mark, by, device: src } = call.message;

@@ -9,7 +9,7 @@ import type { AppChannel, LoggedMessage, Task } from './app-channel.ts';
 import { ENTRY_OVERHEAD_BYTES, nameOf } from './message.ts';
 import type { AppMessage } from './message.ts';
 
-/** The key prefix. The session and the number of a message follow. */
+/** The key prefix of the saved values that hold unsent messages. The session and the number of a message follow. */
 const OUTBOX = '/~/group/outbox/';
 
 interface UnsentMessage extends AppMessage {
@@ -23,7 +23,7 @@ export class TransactionalOutbox {
   /** The size of each message that is not in the group's log yet, by key. It includes uncommitted messages. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
-  /** The keys of the committed messages that still have to be appended to the log. */
+  /** The keys of the committed messages that still have to be appended to the group's log. */
   readonly #due = new Set<string>();
   #appending: Promise<unknown> = Promise.resolve();
   #isStopped = false;
@@ -38,13 +38,13 @@ export class TransactionalOutbox {
     }
   }
 
-  /** An upper bound on the bytes that the waiting messages will take in the log. */
+  /** An upper bound on the bytes that the waiting messages will take in the group's log. */
   get bytes(): number {
     return this.#bytes;
   }
 
   /**
-   * Returns the effects that save a message, and append it after the commit.
+   * Returns the effects that save a message, and append it to the group's log after the commit.
    * @param bytes the size of the message's data
    */
   add(message: AppMessage, bytes: number): readonly Effect[] {
@@ -54,7 +54,7 @@ export class TransactionalOutbox {
       if (this.#sizes.has(key)) this.#due.add(key);
       void this.flush();
     };
-    // The host performs `deliver` once the event is on disk.
+    // Use a `deliver` effect to learn of the commit: the host performs it only once the event is on disk.
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
       save(key, { ...message, bytes } satisfies UnsentMessage),
@@ -68,7 +68,7 @@ export class TransactionalOutbox {
   }
 
   /**
-   * Forgets the messages that reached the log before a crash, and retries the others.
+   * Forgets the messages that reached the group's log before a crash, and retries the others.
    * @returns all messages in the outbox
    */
   review(logged: readonly LoggedMessage[]): readonly AppMessage[] {
@@ -79,7 +79,10 @@ export class TransactionalOutbox {
     return this.#keys.map((key) => this.#at(key)!);
   }
 
-  /** Appends the due messages. Never rejects: a message that the group refuses stays, and the app gets `not-sent`. */
+  /**
+   * Appends the committed messages to the group's log. Never rejects: a message that the group refuses stays, and the
+   * app gets `not-sent`.
+   */
   async flush(): Promise<void> {
     const keys = this.#isStopped ? [] : [...this.#due];
     this.#due.clear();
@@ -95,7 +98,7 @@ export class TransactionalOutbox {
   async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
     const appending = this.#channel.append(message);
-    // The message now counts against the log's own size.
+    // The size of the group's log now includes the message, so the outbox must not count it against the quota too.
     this.#uncount(key);
     try {
       await appending;

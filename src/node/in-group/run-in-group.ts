@@ -103,7 +103,7 @@ async function start(
     },
   });
   await host.caughtUp();
-  // By the next turn, the user has had a chance to subscribe.
+  // Record events for replay on `events$` until the next turn, by when the caller has had a chance to subscribe.
   nextTurn(() => (isEarly = false));
   const events$ = defer(() => concat(from([...early, ...status.warnings]), events));
   return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });

@@ -27,7 +27,7 @@ export function unloggedRun(target: CheckedObject, code: StaticSettings, channel
   };
   const agent: Agent = {
     onPoke({ mark, data }) {
-      // All checks come before the object changes.
+      // Validate the call and check the group's quota first, because an unlogged object cannot be rolled back.
       const payload = payloadOf(mark, schemas.get(mark), data);
       channel.expectWritable(data, run.outbox.bytes + payload.length);
       const applied = invoke(mark, checked(schemas.get(mark)!, dataIn(payload)), channel.me);

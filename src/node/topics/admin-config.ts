@@ -3,7 +3,9 @@ import { fact, refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Path } from '../../base/agent.ts';
 import { readConfig } from '../../wrapper/configure.ts';
 
-/** Everybody can watch this path, but only admins get an answer. */
+/**
+ * The path at which a peer reads the config. Every peer can reach it, but the watch is refused unless it is an admin.
+ */
 export const CONFIG_PATH = '/config';
 
 /** Answers a watch of {@link CONFIG_PATH} or of a path below it. Returns `undefined` for other paths. */

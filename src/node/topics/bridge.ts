@@ -91,7 +91,10 @@ export interface BridgeEnd {
 /** One direction of a bridge. Each message first waits for `waitMs`, so that another bridge can copy it instead. */
 type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
 
-/** The most delayed messages in one bridge (our choice: 64 MB with the longest messages). */
+/**
+ * The maximum number of messages that wait out a direction's `waitMs` in one bridge (our choice: 64 MB with the longest
+ * messages).
+ */
 const MAX_WAITING = 1_000;
 
 export class TopicBridge implements Bridge {
@@ -199,7 +202,7 @@ export const bridge: BridgeMaker = Object.assign(
       other: Topic,
       options: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
     ): Bridge => {
-      // A top-level `filter` would be ignored, and everything would cross.
+      // Refuse a `filter` outside `there` and `back`: it would be ignored, and every message would cross.
       expectOptions(options, ['there', 'back']);
       const { there = {}, back = {} } = options;
       return new TopicBridge([directionOf(one, other, there), directionOf(other, one, back)]);
@@ -248,7 +251,7 @@ function notBridgeable(field: string, topic: Topic): HearsayError {
 function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
   const answer = filter(bytes);
   if (typeof (answer as Partial<PromiseLike<unknown>> | null | undefined)?.then !== 'function') return Boolean(answer);
-  // An unhandled rejection would end the process.
+  // The filter's promise is discarded, so handle its rejection, which would otherwise end the process.
   Promise.resolve(answer).catch(() => undefined);
   throw new HearsayError('HEARSAY_ASYNC_VALIDATOR', {
     field: 'filter',

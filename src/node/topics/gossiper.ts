@@ -22,7 +22,7 @@ import type { GossipAgent } from '../../wrapper/with-gossip.ts';
 export function gossiper(config: Partial<GossipConfig>, onListener: () => void): GossipAgent<TopicMarks> {
   const inner: Agent = {
     open: { paths: [CONFIG_PATH] },
-    // The nonce makes a line that is sent twice two messages.
+    // Add a nonce, so that the same line sent twice is not dropped as a duplicate.
     onPoke: ({ mark, data }) => (mark === 'say' ? invent(withNonce(Buffer.from(data as string))) : refuse('not-open')),
     onWatch: (path, bowl) => {
       if (path !== SOURCE_PATH) return shownConfig(path, bowl);

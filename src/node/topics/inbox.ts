@@ -11,7 +11,7 @@ export class Inbox {
   readonly #held: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;
   #readers = 0;
-  /** For each delivered message, the number of readers that have not returned it unread. */
+  /** For each delivered message, how many readers got it and have not given it back unread by closing. */
   readonly #holders = new WeakMap<TopicMessage, number>();
   /** Emits all messages, including this node's own. */
   readonly messages$: Observable<TopicMessage> = new Observable((subscriber) => {
@@ -34,7 +34,10 @@ export class Inbox {
     else if (!message.ours) this.#held.push(message);
   }
 
-  /** Takes back the messages that a closed reader left unread. If no other reader got one, it goes to the next. */
+  /**
+   * Takes back the messages that a closed reader left unread. A message that no other reader got goes to the next
+   * reader.
+   */
   takeBack(unread: readonly TopicMessage[]): void {
     for (const message of unread) {
       const holders = this.#holders.get(message)! - 1;

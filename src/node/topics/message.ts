@@ -1,7 +1,7 @@
 /**
- * The format of topic messages: bytes, with a nonce if the same bytes can be sent again. All members know both marks.
- * Unlike the nonce of a `repeat` mark, this one is part of the data, so a bridge copies it and other bridges can
- * deduplicate the message.
+ * The format of topic messages: bytes, with a nonce if the same bytes can be sent again. Each form has a mark, `bytes`
+ * or `bytes-again`, and all members read both. Unlike the nonce of a `repeat` mark, this one is part of the data, so a
+ * bridge copies it and other bridges can deduplicate the message.
  */
 import type { Effect } from '../../base/agent.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -26,7 +26,7 @@ export interface TopicMessage extends TopicContent {
   readonly ours: boolean;
 }
 
-/** The nonce has the size of that of a `repeat` mark: 128 random bits do not collide. */
+/** The size of a topic message's nonce, as for marks with the option `repeat`: 128 random bits do not collide. */
 const NONCE_BYTES = 16;
 
 export type TopicMarks = {

@@ -40,7 +40,8 @@ export interface TopicsPort {
   /** The peers that subscribe to the local agent of that name. */
   listeners(name: string): readonly PeerId[];
   /**
-   * Calls `up` for each subscriber of the agent, then `up` or `down` for each change. `kicked`: see `ListenersPort`.
+   * Calls `up` for each subscriber of the agent, then `up` or `down` for each change. `kicked` says whether this node
+   * ended the subscription.
    */
   listen(name: string, on: { up(peer: PeerId): void; down(peer: PeerId, kicked: boolean): void }): void;
   /**
@@ -75,7 +76,7 @@ export class SharedTopic {
   readonly #publishing = new Map<RumorId, Publication | undefined>();
   /** The pending pokes of the messages in `#publishing`. */
   readonly #pokes = new Set<Promise<void>>();
-  /** The overlay's reasons for dropping peers whose subscription has not ended yet. */
+  /** Why the overlay dropped each neighbour, kept until its subscription ends and `NeighborDown` reports the reason. */
   readonly #reasons = new Map<PeerId, string>();
   readonly #ready: Promise<TopicApp>;
   readonly #onClose: (closed: Promise<void>) => void;
@@ -89,7 +90,7 @@ export class SharedTopic {
   #isEnding = false;
 
   /**
-   * @param after The agent starts once this has resolved.
+   * @param after The closing of an earlier topic of this name. The agent starts once it has resolved.
    * @param onClose Called when the topic begins to close, with a promise that resolves once it has.
    */
   constructor(
@@ -281,7 +282,7 @@ export class SharedTopic {
     if (app !== undefined) {
       await this.#flush();
       this.#isEnding = true;
-      // Messages that the agent received before are still on their way to the inbox.
+      // Wait for the messages that the agent received before `#isEnding` was set to reach the inbox.
       await this.#port.settled(this.name);
       await this.#hold(this.#inbox.close());
       await app.close();
@@ -289,7 +290,7 @@ export class SharedTopic {
     this.#events.complete();
   }
 
-  /** See {@link Inbox.takeBack}. */
+  /** Takes back the messages that a closed reader left unread, for the next reader. See {@link Inbox.takeBack}. */
   takeBack(unread: readonly TopicMessage[]): void {
     this.#inbox.takeBack(unread);
   }
@@ -320,7 +321,8 @@ function reasonOf(error: unknown): Published['reason'] {
 
 /**
  * Watches an agent until it stops. An agent kicks its watchers when it restarts after a failed commit, and refuses them
- * once it has stopped. The `repeat` of RxJS would add its schedulers to every page.
+ * once it has stopped. The `repeat` operator of RxJS is avoided, because it would add the schedulers of RxJS to every
+ * browser bundle.
  */
 function keepWatching<T>(watch$: Observable<T>, next: (value: T) => void): void {
   watch$.subscribe({ next, complete: () => keepWatching(watch$, next), error: () => undefined });

@@ -28,7 +28,7 @@ export interface PublishRequest {
   readonly id: RumorId;
 }
 
-/** The key prefix of saved unread messages. A number that gives their order follows. */
+/** The key prefix of the saved values that hold unread messages. A number that gives their order follows. */
 const HELD = 'held/';
 
 /**
@@ -41,7 +41,8 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
     open: { paths: [CONFIG_PATH] },
     onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
     onPoke: ({ mark, data }, bowl) => {
-      // Negative numbers sort these messages before the ones that arrive while the topic closes.
+      // Save the unread messages under negative numbers, so that they sort before those that arrive while the topic
+      // closes.
       if (mark === HOLD)
         return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
       return mark === SAY ? publishOnce(data as PublishRequest, bowl) : refuse('not-open');

@@ -72,7 +72,8 @@ export class TopicHandle implements Topic {
       false,
     );
     const { accepted, sent, refused, passed } = published;
-    // There was no neighbour. Wait for the first one, which receives recent messages on subscribing.
+    // If the message was published but there was no neighbour, wait for the first one, which receives recent messages
+    // on subscribing.
     return accepted && !passed && sent.length + refused.length === 0
       ? { ...published, sent: await this.#shared.firstNeighbors() }
       : published;

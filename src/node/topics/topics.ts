@@ -25,7 +25,7 @@ export class Topics {
     const options = await checkJoin(given, this.#port.limits);
     if (this.#closed) throw closed();
     const shared = this.#shared(options.name, Shared);
-    // Keeps the topic open until there is a handle, even if others leave.
+    // A placeholder that keeps the topic open until the new handle exists, even if all other handles leave meanwhile.
     const joining = {};
     shared.hold(joining);
     try {
