@@ -112,7 +112,7 @@ export class MemoryNetwork {
     return {
       address,
       close: async () => {
-        // Another host may have taken the name meanwhile.
+        // Another host may have started to listen on this address since an earlier `close`, and its listener must stay.
         if (this.#listeners.get(address) === listener) this.#listeners.delete(address);
       },
     };
@@ -237,7 +237,8 @@ class MemoryConnection implements Connection {
     this.#closing = true;
     this.#paused = false;
     this.#other.#take(END);
-    // If nobody ever listened here, this discards the inbox, up to the other end's close.
+    // If this end never had a listener, the read discards the inbox, so that it reaches the other end's end-of-stream
+    // marker.
     this.#network.schedule(() => this.read());
   }
 
@@ -315,7 +316,10 @@ class MemoryConnection implements Connection {
     this.#reportClose();
   }
 
-  /** Calls `onClose` once. The listener may have come after the end. */
+  /**
+   * Calls `onClose` once. Also runs after `listen`, because the listener may be attached after the connection has
+   * closed.
+   */
   #reportClose(): void {
     if (this.#closeReported || this.#listener === undefined || this.#closeReason === undefined) return;
     this.#closeReported = true;

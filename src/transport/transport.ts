@@ -29,7 +29,10 @@ export interface Connection {
    * @internal
    */
   readonly scratch?: Uint8Array | undefined;
-  /** Sets the listener. Call it once. Earlier messages are delivered first, in order, then an earlier `onClose`. */
+  /**
+   * Sets the listener. Call it once. Messages that arrived before this call are delivered first, in order, followed by
+   * `onClose` if the connection has already closed.
+   */
   listen(listener: ConnectionListener): void;
   /**
    * Sends one message of at most 65,535 bytes. The caller never changes the bytes afterwards. Does nothing once the
@@ -49,14 +52,17 @@ export interface Connection {
 }
 
 /**
- * Callbacks of a connection, which never calls them from within a call to itself. `onClose` comes exactly once, after
- * the last message. Its reason comes from the transport and never from the peer: `closed` gracefully, `terminated` by
- * this end, `lost`, or a code for the peer's protocol violation.
+ * Callbacks of a connection. They are never called synchronously from one of the connection's own methods. `onClose`
+ * comes exactly once, after the last message. Its reason comes from the transport and never from the peer: `closed`
+ * gracefully, `terminated` by this end, `lost`, or a code for the peer's protocol violation.
  */
 export interface ConnectionListener {
   onMessage(message: Uint8Array): void;
   onClose(reason: string): void;
-  /** `bufferedBytes` fell. Relays need this for backpressure; links poll `bufferedBytes` instead. */
+  /**
+   * Called when the connection's `bufferedBytes` has fallen. Relays need this callback for backpressure; links poll
+   * `bufferedBytes` instead.
+   */
   onSent?(): void;
 }
 
@@ -84,9 +90,15 @@ export interface Listening {
   readonly address: string;
   /** Stops accepting. Existing connections stay open. */
   close(): Promise<void>;
-  /** Calls the listener with each new address, when the old one stops working. Absent if that cannot happen. */
+  /**
+   * Registers a callback that gets the new listening address whenever the old one stops working. Absent if the address
+   * cannot change.
+   */
   onMoved?(listener: (address: string) => void): void;
-  /** Resolves if nobody can dial the address any more, though we did not close it. Absent if that cannot happen. */
+  /**
+   * Resolves if the address stops being dialable without a call of `close`, as when a relay reservation is lost. Absent
+   * if that cannot happen.
+   */
   readonly lost?: Promise<void>;
 }
 

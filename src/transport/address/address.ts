@@ -20,8 +20,8 @@ export interface Address {
   /** The URL scheme without the colon, such as `ws`. */
   readonly scheme: string;
   /**
-   * A host name, or an IP address without brackets. Never empty. For `libp2p`, the host of the multiaddr behind the id,
-   * or the id if there is no multiaddr.
+   * A host name, or an IP address without brackets. Never empty. For `libp2p://<libp2p peer id>/<multiaddr>`, the host
+   * of the multiaddr, or the libp2p peer id if there is no multiaddr.
    */
   readonly host: string;
   /** The port, by default 80 for `ws` and 443 for `wss`. `undefined` for schemes without ports. */
@@ -47,7 +47,7 @@ const DEFAULT_PORTS: Readonly<Record<string, number>> = { ws: 80, wss: 443 };
 export async function readAddress(text: string): Promise<Address> {
   expectText(text);
   if (!text.startsWith('/')) return parseAddress(text);
-  // A multiaddr may also end in our `#<peer id>`.
+  // Like a URL, a multiaddr may end in `#<peer id>`, which is hearsay's own extension and is split off first.
   const [multiaddr = '', ...peer] = text.split(/(?=#)/);
   const found = await fromMultiaddr(multiaddr);
   if (found === undefined) throw bad('to be a multiaddr such as /ip4/192.0.2.1/tcp/7700/ws', text);
@@ -108,7 +108,8 @@ export function formatAddress(url: string, peer?: PeerId): string {
 }
 
 /**
- * An address range with a different meaning on every machine or local network. `nowhere`: never the address of a peer.
+ * A private address range, whose addresses name different hosts on every machine or local network. `nowhere` stands for
+ * the reserved ranges in which no peer can be, such as multicast.
  */
 export type PrivateNetwork =
   'nowhere' | '10/8' | '100.64/10' | 'loopback' | 'link-local' | '172.16/12' | '192.168/16' | 'unique-local';
@@ -121,13 +122,13 @@ interface Range {
 
 // An IPv4 range also matches the IPv4-mapped form of its addresses.
 const PRIVATE_RANGES: readonly (readonly [Range, PrivateNetwork])[] = [
-  [range('0.0.0.0', 8), 'nowhere'], // this network, RFC 1122: Linux dials itself there
+  [range('0.0.0.0', 8), 'nowhere'], // "this network", RFC 1122: on Linux, a dial reaches the local host
   [range('10.0.0.0', 8), '10/8'], // RFC 1918
   [range('100.64.0.0', 10), '100.64/10'], // carrier-grade NAT, RFC 6598
   [range('127.0.0.0', 8), 'loopback'],
   [range('169.254.0.0', 16), 'link-local'], // RFC 3927; cloud metadata lives there
   [range('172.16.0.0', 12), '172.16/12'], // RFC 1918
-  [range('192.0.0.0', 24), 'nowhere'], // protocols, RFC 6890
+  [range('192.0.0.0', 24), 'nowhere'], // IETF protocol assignments, RFC 6890
   [range('192.168.0.0', 16), '192.168/16'], // RFC 1918
   [range('198.18.0.0', 15), 'nowhere'], // benchmarks, RFC 2544
   [range('224.0.0.0', 3), 'nowhere'], // multicast, reserved, broadcast
@@ -167,8 +168,8 @@ export function isDialable(address: Address): boolean {
 }
 
 /**
- * The address range that one attacker is assumed to hold, as a key for limits: a single IPv4 address (also if it is
- * IPv4-mapped), the first 64 bits of an IPv6 address, or any other host as it is.
+ * The address range that one attacker is assumed to hold, as the identifier under which per-source limits are counted:
+ * a single IPv4 address (also if it is IPv4-mapped), the first 64 bits of an IPv6 address, or any other host as it is.
  */
 export function hostPrefix(host: string): string {
   const plain = withoutZone(host);

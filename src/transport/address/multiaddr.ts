@@ -12,8 +12,8 @@ export interface FromMultiaddr {
   /** `ws://…`, `wss://…`, or `dnsaddr://<name>`, whose TXT records hold the addresses. */
   readonly url: string;
   /**
-   * The part that hearsay does not use: `/p2p/…`, a peer id of another kind, or what follows a `dnsaddr`, whose records
-   * are whole addresses.
+   * The part of the multiaddr that hearsay does not use: `/p2p/…`, which is a libp2p peer id, or whatever follows a
+   * `dnsaddr` name, whose records are whole addresses.
    */
   readonly ignored: string | undefined;
 }

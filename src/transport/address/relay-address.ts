@@ -8,7 +8,10 @@ const WAIT = '/wait';
 const NEAR = '/near/';
 const PATH_SUFFIX = /\/(?:wait|(?:to|near)\/[0-9a-f]{32})$/;
 
-/** The address of standby connections, at the relay that listens on `address`. */
+/**
+ * The URL at which a peer with a reservation opens its standby connections, to wait for callers at the relay that
+ * listens on `address`.
+ */
 export function standbyAddress(address: string): string {
   return `${address}${WAIT}`;
 }
@@ -39,7 +42,9 @@ export function nearbyAddress(address: string, key: string): string {
   return `${address}${NEAR}${key}`;
 }
 
-/** The access key in a suffix from {@link pathSuffixIn}, if the suffix is that of a LAN listener. */
+/**
+ * The access key of a LAN listener in a `/near/<key>` suffix from {@link pathSuffixIn}; `undefined` for other suffixes.
+ */
 export function nearbyKeyIn(path: string): string | undefined {
   return path.startsWith(NEAR) ? path.slice(NEAR.length) : undefined;
 }

@@ -1,6 +1,6 @@
 /**
  * Certificates that bind a Noise static key to an Ed25519 identity, for a week at most. The caller supplies the time.
- * The identity signs that key and never a conversation, so conversations are deniable.
+ * The identity signs the static key and never a conversation, so conversations are deniable.
  *
  * Layout, in bytes: identity key 32 · X25519 key 32 · not before 8 · not after 8 · signature 64. Times are milliseconds
  * since 1970, big-endian. The signature is over the domain tag and the first 80 bytes.
@@ -19,7 +19,7 @@ export const CERTIFICATE_BYTES = 144;
  */
 export const CERTIFICATE_VALIDITY_MS: number = 7 * 24 * 60 * 60 * 1000;
 
-/** How far two clocks may be apart: 24 hours. */
+/** The clock skew between two peers that the check of a certificate's validity period tolerates: 24 hours. */
 export const CLOCK_TOLERANCE_MS: number = 24 * 60 * 60 * 1000;
 
 const DOMAIN_TAG = new TextEncoder().encode('hearsay/1 noise-static');

@@ -18,11 +18,11 @@ import { FIRST_VERSION, readRefusal } from './hello.ts';
 import { NONE, TAG_BYTES } from './noise-state.ts';
 import type { CipherState } from './noise-state.ts';
 
-/** Callbacks of a channel. The channel never calls them from within a call to itself. */
+/** Callbacks of a secure channel. They are never called synchronously from one of the channel's own methods. */
 export interface ChannelListener {
   /**
    * The peer is authenticated and, if we dialled, has let us in. Called once, before any message. To refuse the peer,
-   * close the channel in this call.
+   * close the channel in this callback.
    */
   onReady(peer: PeerId): void;
   /**
@@ -36,7 +36,7 @@ export interface ChannelListener {
    * Delivers a piece of a bulk transfer (`sendParcel`), of which `leftBytes` remain. The listener may retain the bytes.
    */
   onParcel(label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
-  /** The peer has sent everything, and keeps reading until the connection closes. */
+  /** The peer sent goaway: it sends nothing more on this channel, but keeps reading until the connection closes. */
   onGoaway(reason: string): void;
   /** The channel has closed. Called exactly once, after all other callbacks. */
   onClose(fault: ChannelFault): void;
@@ -71,8 +71,9 @@ export interface ChannelOptions {
 }
 
 /**
- * handshake: not authenticated yet. admission: the dialler waits for the first frame, which says whether it was let in.
- * open: messages both ways. closing: we have sent everything and read nothing more. closed: final.
+ * The states of a secure channel. `handshake`: the peer is not authenticated yet. `admission`: the dialler waits for
+ * the first frame, which says whether the peer accepts it. `open`: messages flow both ways. `closing`: this end has
+ * sent everything and reads nothing more. `closed`: final.
  */
 type State = 'handshake' | 'admission' | 'open' | 'closing' | 'closed';
 
@@ -105,7 +106,8 @@ export class SecureChannel {
   #askedAtMs: number | undefined;
   #rttMs: number | undefined;
   /**
-   * `#sentBytes` at the time of the latest ping. The pong copies it to `#readBytes`, which the peer has surely read.
+   * `#sentBytes` at the time of the latest ping. The pong proves that the peer has read that many bytes, so the value
+   * then moves to `#readBytes`.
    */
   #askedBytes = 0;
   #readBytes = 0;
@@ -140,7 +142,7 @@ export class SecureChannel {
     return this.#peer;
   }
 
-  /** The newest version of the protocol that the peer speaks, once it is authenticated. */
+  /** The newest version of the link protocol that the peer speaks, once it is authenticated. */
   get version(): number {
     return this.#version;
   }
@@ -180,8 +182,8 @@ export class SecureChannel {
   }
 
   /**
-   * Sends a message of at most {@link MAX_CHANNEL_MESSAGE_BYTES}, in one part or two. Does nothing after `goaway` or
-   * the end.
+   * Sends `message` followed by `rest` as one message of at most {@link MAX_CHANNEL_MESSAGE_BYTES}. Does nothing after
+   * `goaway` or once the channel is closed.
    */
   send(message: Uint8Array, rest: Uint8Array = NONE): void {
     assert(message.length + rest.length <= MAX_CHANNEL_MESSAGE_BYTES, 'a message has at most 1 MiB and 4 KiB');
@@ -303,11 +305,15 @@ export class SecureChannel {
     }
     this.#state = 'open';
     this.#options.listener.onReady(peer);
-    // Tells the dialler that it was let in. If the listener just closed the channel, this sends nothing.
+    // The first frame tells the dialler that it was accepted. If `onReady` refused the peer by closing the channel, no
+    // pong is sent.
     this.#control({ type: 'pong' });
   }
 
-  /** If the first frame starts with a goaway, the peer refused us. Any other frame means that we are in. */
+  /**
+   * Whether the dialled peer accepted this node, judging by its first frame: a leading goaway is a refusal. Opens the
+   * channel or fails it accordingly.
+   */
   #admitted(first: Inbound | undefined): boolean {
     if (first !== undefined && !isBytes(first) && first.type === 'goaway') {
       this.#fail({ reason: 'refused', detail: first.reason });
@@ -336,7 +342,7 @@ export class SecureChannel {
 
   // Sending.
 
-  /** Sends a message that the other end answers at once. */
+  /** Sends a handshake message, which the peer answers at once, and starts measuring the round-trip time. */
   #ask(message: Uint8Array): void {
     this.#sendNow(message);
     this.#asked();

@@ -10,7 +10,10 @@ export interface ChannelFault {
   readonly reason: string;
   /** The peer's own reason, if `reason` is `refused`. */
   readonly detail?: string;
-  /** Both clocks in ms since 1970, if `reason` is `clock-skew`. The peer's may be as old as its certificate. */
+  /**
+   * Both clocks in ms since 1970, if `reason` is `clock-skew`. The peer's time may be an estimate: the issue date of
+   * its certificate.
+   */
   readonly clocks?: { readonly oursMs: number; readonly theirsMs: number };
 }
 

@@ -22,7 +22,10 @@ import { NONE, TAG_BYTES } from './noise-state.ts';
 /** Longest frame: 65,519 bytes, a Noise message without its tag. */
 export const MAX_FRAME_BYTES: number = MAX_SEALED_BYTES - TAG_BYTES;
 
-/** Messages longer than this are cut into chunks. Messages of 16 KiB stay whole, which halves their cost. */
+/**
+ * Messages longer than this are cut into chunks, which the receiver must copy to reassemble. At this size a message of
+ * 16 KiB stays whole, which halves its cost.
+ */
 export const CHUNK_BYTES: number = 32 * 1024;
 
 /** Longest message: the largest payload, 1 MiB, with 4 KiB for headers. */
@@ -44,7 +47,7 @@ export type Control =
   | { readonly type: 'resume'; readonly number: number }
   | { readonly type: 'parcel'; readonly length: number; readonly label: Uint8Array };
 
-/** A message or a control from a frame. */
+/** A message or a control record, as parsed from a received frame. */
 export type Inbound = Uint8Array | Control;
 
 /** Why a frame was refused. */
@@ -79,7 +82,9 @@ export class ChannelFrameWriter {
   readonly #emit: (frame: Uint8Array) => void;
   readonly #maxFrameBytes: number;
   readonly #chunkBytes: number;
-  /** The buffer of the open frame. A small buffer is reused for the next frame; a large one returns to the pool. */
+  /**
+   * The buffer of the frame being filled. A small buffer is reused for the next frame; a large one returns to the pool.
+   */
   #frame = NONE;
   #used = 0;
 
@@ -94,12 +99,12 @@ export class ChannelFrameWriter {
     this.#chunkBytes = Math.min(CHUNK_BYTES, this.#maxFrameBytes - MAX_HEADER_BYTES);
   }
 
-  /** Bytes of the open frame. */
+  /** Bytes in the frame being filled, which have not been emitted yet. */
   get bytes(): number {
     return this.#used;
   }
 
-  /** Adds a message of at most {@link MAX_CHANNEL_MESSAGE_BYTES}, in one part or two. */
+  /** Adds `message` followed by `rest` as one message of at most {@link MAX_CHANNEL_MESSAGE_BYTES}. */
   addMessage(message: Uint8Array, rest: Uint8Array = NONE): void {
     let [head, tail] = [message, rest];
     while (head.length + tail.length > this.#chunkBytes) {
@@ -120,7 +125,7 @@ export class ChannelFrameWriter {
     this.#write(CONTROL, bytes, NONE);
   }
 
-  /** Emits the open frame, if there is one. */
+  /** Emits the partly filled frame, if there is one. */
   end(): void {
     if (this.#used === 0) return;
     const frame = this.#frame;
@@ -155,7 +160,10 @@ export class ChannelFrameWriter {
   }
 }
 
-/** Grows a pooled buffer by `more` bytes if needed. @returns the same buffer, or a larger one with the `used` bytes */
+/**
+ * Makes room for `more` bytes after the first `used` bytes of a pooled buffer.
+ * @returns the same buffer, or a larger one with a copy of the `used` bytes
+ */
 function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): Uint8Array<ArrayBuffer> {
   const needed = used + more;
   if (needed <= bytes.length) return bytes;
@@ -231,7 +239,10 @@ export class ChannelFrameReader {
   }
 }
 
-/** The varint of a record, or -1 if it is not a varint in its shortest form. */
+/**
+ * Reads the varint header of the record at offset `at`. Returns -1 if it is truncated, too long or not in shortest
+ * form.
+ */
 function headerAt(frame: Uint8Array, at: number): number {
   const first = frame[at] ?? 0;
   if (first < 0x80) return first;

@@ -4,8 +4,8 @@
  *
  *   dialler → hello (hello.ts)   ← Noise message 2, with a certificate   → Noise message 3, with a certificate
  *
- * The hello has the dialler's versions. If version 2 is among them, the answerer's own follows its certificate.
- * Whatever else follows a certificate is for future versions.
+ * The hello lists the dialler's link protocol versions. If version 2 is among them, the responder appends its own
+ * version to its certificate. Whatever else follows a certificate is for future versions.
  *
  * The pattern is Noise XX, or XXpsk3 in a network with a password. Afterwards both sides have proved who they are, but
  * the dialler does not know yet whether it was let in: the first encrypted frame says so. No sockets or clocks here,
@@ -34,7 +34,7 @@ import { NONE } from './noise-state.ts';
 /** Longest message before both sides are authenticated, in bytes. */
 const MAX_HANDSHAKE_BYTES = 1024;
 
-/** One side's identity and keys. */
+/** The identity and keys with which this node takes part in a handshake. */
 export interface Party {
   readonly self: PeerId;
   readonly network: NetworkKey;
@@ -44,7 +44,7 @@ export interface Party {
   readonly certificate: Uint8Array;
 }
 
-/** The next step after a message from the other side. */
+/** What the secure channel must do after a handshake message from the peer. */
 export type HandshakeStep =
   | { readonly type: 'reply'; readonly message: Uint8Array }
   /** The peer is authenticated. The dialler still has to send `message`. */

@@ -5,10 +5,10 @@
  *   hello   = count ‖ versions, ascending ‖ first Noise message ‖ check (16 bytes)
  *   refusal = 1 (version) | 2 (network) | 3 (key) | 4 ‖ our clock, ms since 1970, 8 bytes big-endian (clock skew)
  *
- * The check is an HMAC of the bytes before it, under a key that follows from the network id. With it we recognise other
- * networks without a Diffie-Hellman. It proves nothing; that is left to Noise. It covers whether there is a password,
- * but not the password itself, or an eavesdropper could try passwords on it. A refusal is shorter than any encrypted
- * message (16 bytes). The dialler believes one only until the first encrypted frame arrives.
+ * The check is an HMAC of the bytes before it, under a key derived from the network id. With the check, a node
+ * recognises other networks without a Diffie-Hellman. It proves nothing; that is left to Noise. It covers whether there
+ * is a password, but not the password itself, or an eavesdropper could try passwords on it. A refusal is shorter than
+ * any encrypted message (16 bytes). The dialler believes one only until the first encrypted frame arrives.
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -31,7 +31,10 @@ export interface NetworkKey {
   readonly key: Uint8Array | undefined;
 }
 
-/** A hello for us, or the fault to count and the refusal to answer with. */
+/**
+ * The result of parsing a dialler's hello: the offered versions and the first Noise message if it is acceptable, or
+ * else the fault to count and the refusal to answer with.
+ */
 export type HelloRead =
   | { readonly ok: true; readonly offered: Uint8Array; readonly noise: Uint8Array }
   | { readonly ok: false; readonly fault: ChannelFault; readonly refusal: Uint8Array | undefined };
@@ -40,7 +43,7 @@ const PROLOGUE_TAG = new TextEncoder().encode('hearsay/1');
 const CHECK_TAG = new TextEncoder().encode('hearsay/1 hello');
 const CHECK_BYTES = 16;
 const NOISE_BYTES = 32;
-/** The most versions in a hello. */
+/** The most link protocol versions that a dialler may offer in its hello, the first message of a connection. */
 const MAX_VERSIONS = 8;
 
 const WRONG_VERSION = 1;
@@ -94,7 +97,7 @@ export function readRefusal(message: Uint8Array, nowMs: number): ChannelFault | 
   if (message.length === 1 && message[0] === WRONG_NETWORK) return { reason: 'wrong-network' };
   if (message.length === 1 && message[0] === WRONG_KEY) return { reason: 'wrong-key' };
   const [code = 0] = message;
-  // An unknown refusal code comes from a newer version of the protocol.
+  // An unknown refusal code comes from a newer version of the link protocol.
   if (code > CLOCK_SKEW && message.length < TAG_BYTES) return { reason: 'wrong-version' };
   if (message.length !== 1 + CLOCK_BYTES || code !== CLOCK_SKEW) return undefined;
   const theirsMs = Number(new DataView(message.buffer, message.byteOffset).getBigUint64(1));

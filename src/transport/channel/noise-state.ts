@@ -19,8 +19,8 @@ export const TAG_BYTES = 16;
 export const NONE: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 
 /**
- * A key and its nonce counter (spec, section 5.1). Each end of a direction holds one; they must see the same messages
- * in the same order.
+ * A cipher key and its nonce counter (Noise spec, section 5.1). For each direction, the sender and the receiver hold
+ * one each, and both must see the same messages in the same order.
  */
 export class CipherState {
   #key: Uint8Array;
@@ -34,7 +34,7 @@ export class CipherState {
   }
 
   /**
-   * EncryptWithAd.
+   * Encrypts and authenticates one message under the next nonce: `EncryptWithAd` of the Noise spec.
    * @param scratch if the result fits, it may be a view of these bytes
    * @returns plaintext + 16 bytes. Throws when that exceeds {@link MAX_NOISE_MESSAGE_BYTES}, or after 2^53 - 1
    *   messages.
@@ -48,7 +48,7 @@ export class CipherState {
   }
 
   /**
-   * DecryptWithAd.
+   * Authenticates and decrypts the next message: `DecryptWithAd` of the Noise spec.
    * @returns `undefined`, and leaves the counter alone, if authentication fails, the message is too long or the counter
    *   is used up
    */
@@ -59,14 +59,20 @@ export class CipherState {
     return plaintext;
   }
 
-  /** Rekey. The old key cannot be computed from the new one. The counter continues. */
+  /**
+   * Replaces the cipher key: `Rekey` of the Noise spec. The old key cannot be computed from the new one. The nonce
+   * counter continues.
+   */
   rekey(): void {
     // "ENCRYPT(k, maxnonce, zerolen, zeros)", of which the first 32 bytes are the new key (section 4.2).
     this.#nonce.fill(0xff, 4);
     this.#key = primitives().seal(this.#key, this.#nonce, new Uint8Array(KEY_BYTES), NONE).subarray(0, KEY_BYTES);
   }
 
-  /** "32 bits of zeros followed by little-endian encoding of n" (section 12.3). */
+  /**
+   * Encodes the counter as a nonce: "32 bits of zeros followed by little-endian encoding of n" (Noise spec, section
+   * 12.3).
+   */
   #nonceOf(counter: number): Uint8Array {
     const low = counter % 2 ** 32;
     const high = (counter - low) / 2 ** 32;
@@ -90,7 +96,7 @@ export class SymmetricState {
     this.#ck = this.#h;
   }
 
-  /** Whether the next field is encrypted. */
+  /** Whether a cipher key has been derived yet, so that the next field of a handshake message is encrypted. */
   get hasKey(): boolean {
     return this.#cipher !== undefined;
   }
@@ -131,7 +137,7 @@ export class SymmetricState {
   }
 }
 
-/** HKDF of section 4.3, always with three outputs. */
+/** The `HKDF` function of the Noise spec (section 4.3), always with three outputs. */
 function hkdf(ck: Uint8Array, input: Uint8Array): [Uint8Array, Uint8Array, Uint8Array] {
   const { hmacSha256 } = primitives();
   const temp = hmacSha256(ck, input);

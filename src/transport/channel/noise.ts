@@ -38,7 +38,10 @@ interface KeyPair {
   readonly publicKey: Uint8Array;
 }
 
-/** One side's part of a handshake. Keys are 32 bytes. Throws if the pattern needs a key that is missing. */
+/**
+ * The pattern, role and keys of one side of a Noise handshake. Keys are 32 bytes. Throws if the pattern needs a key
+ * that is missing.
+ */
 export interface HandshakeOptions {
   readonly pattern: NoisePattern;
   readonly initiator: boolean;
@@ -47,14 +50,15 @@ export interface HandshakeOptions {
   readonly staticSecret?: Uint8Array;
   /** A fixed ephemeral key, for test vectors only. By default a random one is drawn. */
   readonly ephemeralSecret?: Uint8Array;
-  /** The other side's static key, if the pattern needs it beforehand. It must not be weak. */
+  /** The other side's static key, if the pattern needs it beforehand. It must not be a point of small order. */
   readonly remoteStatic?: Uint8Array;
   /** One pre-shared key for each `psk` token of the pattern, in order. */
   readonly psk?: Uint8Array | readonly Uint8Array[];
 }
 
 /**
- * One side of a handshake (spec, section 5.3). Write and read in turn until `complete`, then call `split` and drop it.
+ * One side of a handshake (spec, section 5.3). Write and read in turn until `complete`, then call `split` and discard
+ * the handshake.
  */
 export class Handshake {
   readonly #pattern: NoisePattern;
@@ -105,7 +109,8 @@ export class Handshake {
   }
 
   /**
-   * Writes the next message. Throws if it is not our turn, after a refusal, and past {@link MAX_NOISE_MESSAGE_BYTES}.
+   * Writes the next handshake message. Throws if it is the other side's turn, if a received message was refused, or if
+   * the result exceeds {@link MAX_NOISE_MESSAGE_BYTES}.
    */
   writeMessage(payload: Uint8Array): Uint8Array {
     assert(this.#isTurn('write'), 'a handshake is written in turn');
@@ -155,7 +160,7 @@ export class Handshake {
       case 's':
         return this.#symmetric.encryptAndHash(this.#own('s').publicKey);
       default:
-        // `#readKey` refused every key that could make this fail.
+        // The Diffie-Hellman cannot fail here, because `#readKey` has already refused public keys of small order.
         assert(this.#mixSecret(token), 'a Diffie-Hellman result is not zero');
         return NONE;
     }
@@ -178,8 +183,8 @@ export class Handshake {
 
   #readKey(token: 'e' | 's', field: Uint8Array): boolean {
     const key = token === 'e' ? new Uint8Array(field) : this.#symmetric.decryptAndHash(field);
-    // The spec leaves weak keys to the DH function. We refuse them here, so that they cannot make a message of ours
-    // fail later.
+    // The Noise spec leaves public keys of small order to the Diffie-Hellman function. They are refused on receipt
+    // here, so that they cannot make `writeMessage` fail later.
     if (key === undefined || !isUsable(key)) return false;
     if (token === 's') {
       this.#rs = key;
@@ -195,7 +200,10 @@ export class Handshake {
     if (this.#usesPsk) this.#symmetric.mixKey(publicKey); // Noise spec, section 9.2
   }
 
-  /** Mixes in a secret that only the two sides can compute. @returns `false` if it was all zeros */
+  /**
+   * Mixes the pre-shared key or a Diffie-Hellman result into the chaining key.
+   * @returns `false` if the Diffie-Hellman result was all zeros
+   */
   #mixSecret(token: 'ee' | 'es' | 'se' | 'ss' | 'psk'): boolean {
     if (token === 'psk') {
       const psk = this.#psks.shift();

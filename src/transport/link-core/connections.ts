@@ -3,9 +3,9 @@ import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionId, LinkLimits } from './events.ts';
 
 /**
- * How long a connection may stay `losing` or `leaving`, so that messages in flight arrive. A link that migrates off a
- * relay leaves up to 2 MiB behind, which takes 16 s at the relay's rate limit. A `leaving` connection gets less time,
- * because the node may be closing.
+ * How long a connection may stay `losing` or `leaving`, so that messages in flight arrive. When a link migrates off a
+ * relay, up to 2 MiB may still be in flight there, which takes 16 s at the relay's rate limit. A `leaving` connection
+ * gets less time, because the node may be closing.
  */
 const DRAIN_MS = { losing: 30_000, leaving: 2_000 };
 
@@ -30,7 +30,10 @@ export interface ConnectionState {
   stage: Stage;
   /** When the connection entered its stage. */
   sinceMs: number;
-  /** Frames received up to the last reading. */
+  /**
+   * The count of received frames at the last liveness check. A higher count at the next check shows that the peer is
+   * alive.
+   */
   frames: number;
   heardAtMs: number;
   /** When we sent a ping that is still unanswered. */
@@ -48,8 +51,8 @@ export interface ConnectionState {
 const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
 
 /**
- * All connections. Callers check the limit of a stage before they add to it; only `losing` and `leaving` are bounded
- * here.
+ * All connections of a node, by id and by stage. Callers check the limit of a stage before they add to it. Only the
+ * limits of `losing` and `leaving` are checked here, by `surplus`.
  */
 export class Connections {
   readonly #limits: LinkLimits;
@@ -71,7 +74,7 @@ export class Connections {
     return this.#byId.get(id);
   }
 
-  /** The connections of a stage, oldest first. A copy, so that callers can move them. */
+  /** The connections of a stage, oldest first. A copy, so that callers can change their stages while iterating. */
   in(stage: Stage): ConnectionState[] {
     return [...this.#stages[stage]];
   }
@@ -128,7 +131,7 @@ export class Connections {
     return EXPIRING.flatMap((stage) => this.in(stage).filter((connection) => this.#expiresMs(connection) <= nowMs));
   }
 
-  /** When the next connection expires. */
+  /** The monotonic time at which the next connection exceeds the timeout of its stage, or `Infinity`. */
   get earliestMs(): number {
     const firsts = EXPIRING.map((stage) => first(this.#stages[stage]));
     return Math.min(...firsts.map((connection) => (connection === undefined ? Infinity : this.#expiresMs(connection))));

@@ -16,7 +16,7 @@ export class LinkContext {
   closing = false;
   /** Monotonic time of the current step. */
   nowMs = 0;
-  /** When to check the links next. */
+  /** The monotonic time of the next check of all links for silence and full send buffers. */
   nextCheckMs: number = Infinity;
   effects: LinkEffect[] = [];
 
@@ -28,7 +28,8 @@ export class LinkContext {
   }
 
   /**
-   * Whether `maxLinks` allows another dial beside `underWay` pending ones. Links that are not needed can be evicted.
+   * Whether `maxLinks` allows another dial beside `underWay` pending ones. Links whose {@link LinkNeed} is below
+   * `needed` do not count, because they can be evicted.
    */
   mayDial(underWay: number): boolean {
     const { maxLinks } = this.limits;

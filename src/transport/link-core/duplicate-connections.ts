@@ -3,13 +3,19 @@ import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connections.ts';
 import type { LinkContext } from './context.ts';
 
-/** From this age on a link counts as a success, and a second connection is a new attempt, not a simultaneous dial. */
+/**
+ * The age from which a link counts as successfully established. A second connection to the peer then counts as a
+ * reconnect and not as a simultaneous dial.
+ */
 export const STABLE_MS = 5_000;
 
-/** How long a link may stay silent after its peer dials through a relay (our choice: the handshake timeout). */
+/**
+ * How long a direct link may take to answer a ping, once a relayed connection to the same peer suggests that the link
+ * is dead (our choice: the handshake timeout).
+ */
 const PROBE_TIMEOUT_MS = 5_000;
 
-/** The goaway reason on the losing connection. */
+/** The goaway reason on the connection that is dropped when two connections lead to the same peer. */
 export const DUPLICATE = 'duplicate';
 
 export class DuplicateConnections {
@@ -29,7 +35,9 @@ export class DuplicateConnections {
     this.#lose(peer, current);
   }
 
-  /** Moves the link to another connection to the same peer, if there is one that neither side has given up. */
+  /**
+   * Moves the link to another connection to the same peer, if there is one on which this node has not sent goaway yet.
+   */
   fallBack(lost: ConnectionState): boolean {
     const spare = this.#context.connections.in('losing').find((other) => other.peer === lost.peer && !other.saidGoaway);
     if (spare?.peer === undefined) return false;
@@ -45,7 +53,7 @@ export class DuplicateConnections {
     return challenger.dialled === this.#decidesFor(peer);
   }
 
-  /** Whether this node picks the loser: the peer with the smaller id does. */
+  /** Whether this node decides which of two duplicate connections to drop: the peer with the smaller id does. */
   #decidesFor(peer: PeerId): boolean {
     return this.#context.self < peer;
   }

@@ -8,7 +8,9 @@ export type ConnectionId = number;
 /** The reason that a transport gives when a socket died (see ConnectionListener). */
 export const LOST = 'lost';
 
-/** The goaway reason of a node that is short of links and evicts one. */
+/**
+ * The goaway reason with which a node evicts a link, because it has reached `maxLinks` or runs short of relay circuits.
+ */
 export const CROWDED = 'crowded';
 
 export type LinkLimits = Pick<
@@ -24,7 +26,7 @@ export type LinkLimits = Pick<
   | 'stalledMs'
 >;
 
-/** The state of a linked connection when the timer fires. */
+/** A sample of the counters of a link's current connection, for the checks of liveness and congestion. */
 export interface Reading {
   readonly connection: ConnectionId;
   /** Frames received so far. */
@@ -43,7 +45,7 @@ export type LinkNeed = 'idle' | 'used' | 'needed';
 export type LinkInput =
   /** This machine woke from sleep or changed networks. `readings` covers each linked connection. */
   | { readonly type: 'Woken'; readonly readings: readonly Reading[] }
-  /** Dial an address once. The id is a new one, from `LinkCore.nextId`. */
+  /** A request to dial an address, without retries. The connection id is a new one, from `LinkCore.nextId`. */
   | { readonly type: 'DialRequested'; readonly connection: ConnectionId }
   /**
    * An inbound connection, with a new id. `hostPrefix`: the address range that one attacker is assumed to hold, or ""

@@ -38,7 +38,7 @@ export class LinkCore {
   /** When the timer that was last set fires. */
   #timerMs = Infinity;
 
-  /** @param needOf how much the link to a peer is needed. Asked only when links run short. */
+  /** @param needOf ranks the link to a peer for eviction. Called only when links or relay circuits run short. */
   constructor(self: PeerId, limits: LinkLimits, needOf: (peer: PeerId) => LinkNeed = () => 'needed') {
     this.#context = new LinkContext(self, limits, needOf);
     this.#duplicates = new DuplicateConnections(this.#context);
@@ -115,11 +115,12 @@ export class LinkCore {
     const { connections, limits, closing, nowMs } = this.#context;
     const ofPrefix =
       hostPrefix === '' ? 0 : connections.in('accepted').filter((other) => other.hostPrefix === hostPrefix).length;
-    // A relayed caller gets half of the half-open slots that its relay gets.
+    // All callers through one relay share `maxHalfOpenPerPrefix` handshake slots, so one caller may take only half.
     const room = ofPrefix < limits.maxHalfOpenPerPrefix * (carrier === undefined ? 1 : 1 / 2);
     if (closing || !room)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });
-    // An honest handshake takes two round trips, so the oldest half-open connection is the least likely to be honest.
+    // A legitimate handshake takes two round trips, so the oldest half-open connection is the likeliest to be an
+    // attacker's.
     const [oldest] = this.#halfOpenToEvict(carrier);
     if (oldest !== undefined) this.#cut(oldest, 'half-open');
     connections.add(id, 'accepted', nowMs, hostPrefix, carrier);
@@ -289,7 +290,7 @@ export class LinkCore {
     else if (connection.peer !== undefined) this.#context.emit({ type: 'Drained', peer: connection.peer });
   }
 
-  /** Sets the one timer that serves all deadlines. If it fires too early, the next step sets it again. */
+  /** Sets the one timer that serves all deadlines. If the timer fires too early, the next step sets it again. */
   #setTimer(): void {
     const { nextCheckMs, connections, nowMs } = this.#context;
     const wakeMs = Math.min(nextCheckMs, connections.earliestMs);

@@ -7,13 +7,22 @@ import type { LinkLimits, Reading } from './events.ts';
  */
 export const DRAIN_POLL_MS = 20;
 
-/** A link that holds this many times `maxStalledBytes` closes without waiting for `stalledMs`. */
+/**
+ * A link whose send buffer exceeds this multiple of `maxStalledBytes` is closed at once, without waiting for
+ * `stalledMs`.
+ */
 const HARD_STALL_FACTOR = 4;
 
-/** The result of a check that calls for action. */
+/**
+ * The result of a liveness or send-buffer check. `ping`: a ping is due. `silent`: the ping went unanswered. `stalled`:
+ * the peer does not read. `drained`: the congestion is over.
+ */
 export type Finding = 'ping' | 'silent' | 'stalled' | 'drained';
 
-/** Time between two checks: a quarter of the shortest wait, so that a blocked event loop shows between them. */
+/**
+ * The interval between liveness checks of links: a quarter of the shortest timeout, so that a blocked event loop shows
+ * as a late check before that timeout expires.
+ */
 export function checkIntervalMs({ heartbeatMs, stalledMs }: LinkLimits): number {
   return Math.max(1, Math.min(heartbeatMs, stalledMs) / 4);
 }

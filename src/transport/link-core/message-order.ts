@@ -6,7 +6,10 @@
  */
 import type { ConnectionId } from './events.ts';
 
-/** Overhead charged for each buffered message, or empty messages would be free. */
+/**
+ * Overhead charged for each buffered message, so that a flood of empty messages also reaches the limit of the reorder
+ * buffer.
+ */
 const HEAD_BYTES = 64;
 
 /**
@@ -42,7 +45,7 @@ export class MessageOrder {
       this.#next += 1;
       return 'next';
     }
-    // A copy, because the message may be a small part of a frame.
+    // The message is copied, because a view would keep its whole frame in memory.
     this.#early.set(number, message.slice());
     this.#earlyBytes += message.length + HEAD_BYTES;
     return 'early';
@@ -63,7 +66,10 @@ export class MessageOrder {
     this.#numbers.delete(connection);
   }
 
-  /** Whether the next message can no longer come. @param open the connections that the peer may still use */
+  /**
+   * Whether the next message in sequence is lost, because every open connection is already past its sequence number.
+   * @param open the connections that the peer may still use
+   */
   isBroken(open: readonly ConnectionId[]): boolean {
     return open.every((connection) => (this.#numbers.get(connection) ?? 0) > this.#next);
   }

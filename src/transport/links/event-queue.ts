@@ -13,7 +13,7 @@ export class LinkEventQueue {
     this.events.push(event);
   }
 
-  /** Delivers all events now. For use in socket events and timers. */
+  /** Delivers all queued events now. Only for socket events and timers, where no call to `Links` is on the stack. */
   deliver(): void {
     if (this.#delivering) return;
     cancelTurn(this.#turnEnd);

@@ -54,7 +54,10 @@ export class Links {
   readonly #effects: LinkEffectRunner;
   readonly #openLinks: ReadonlyMap<PeerId, OpenLink>;
   readonly #listenings = new Set<Listening>();
-  /** Pending dials, by address, expected peer and `vet` flag. Equal dials share one promise. */
+  /**
+   * Pending dials, by address, expected peer and `vet` flag. Concurrent dials that agree in all three share one
+   * promise.
+   */
   readonly #dials = new Map<string, Promise<PeerId>>();
   readonly #inputs: LinkInput[] = [];
   #stepping = false;
@@ -167,7 +170,8 @@ export class Links {
   async #dial(address: string, peer: PeerId | undefined, vet: boolean): Promise<PeerId> {
     if (peer === this.#options.identity.id) throw handshakeError({ reason: 'self' }, address);
     if (peer !== undefined && this.isUp(peer)) return peer;
-    // Equal dials are merged: an overlay may need a pal that is already being dialled.
+    // Concurrent dials of the same address and peer are merged, because an overlay may need a pal that is already being
+    // dialled.
     const aim = `${address.replace(/#.*/, '')} ${peer} ${vet}`;
     const known = this.#dials.get(aim);
     if (known !== undefined) return known;
@@ -196,8 +200,8 @@ export class Links {
   }
 
   /**
-   * Sends a message of at most 1 MiB and 4 KiB, in one part or two. Check {@link congested} first: a link closes if it
-   * buffers more than `maxStalledBytes` for `stalledMs`, or four times as much at any time.
+   * Sends `message` followed by `rest` as one message of at most 1,028 KiB. Check {@link congested} first: a link
+   * closes if it buffers more than `maxStalledBytes` for `stalledMs`, or four times as much at any time.
    * @returns `false` if there is no link
    * @throws HearsayError `HEARSAY_TOO_LARGE`
    */
@@ -265,7 +269,7 @@ export class Links {
     return listLinks(this.#openLinks, this.#connections);
   }
 
-  /** Bytes over all connections so far. */
+  /** The bytes sent and received so far, over all connections, open and closed. */
   get traffic(): Traffic {
     return this.#connections.traffic;
   }
@@ -335,7 +339,8 @@ export class Links {
     if (this.#closing !== undefined) throw closed();
   }
 
-  // Inputs. The core is never re-entered, and the owner is never called back from within its own call.
+  // Inputs of the link core. The core is never re-entered, and the owner of `Links` never gets an event from within its
+  // own call to `Links`.
 
   #call(input: LinkInput): void {
     this.#step(input);
@@ -386,7 +391,8 @@ export class Links {
     if (peer === undefined || link === undefined) return;
     const arrival = link.order.received(id, message);
     if (arrival === 'next') return this.#deliver(peer, link, message);
-    // The bound on early bytes is for browsers, where some connections cannot be paused.
+    // A connection whose messages arrive ahead of their sequence is paused below. In browsers some connections cannot
+    // be paused, so the reorder buffer also has a limit.
     if (arrival === 'again' || link.order.earlyBytes > this.#options.limits.maxStalledBytes)
       return this.#call({ type: 'DisconnectRequested', peer, reason: LOST });
     channel?.hold(true);

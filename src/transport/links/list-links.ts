@@ -30,7 +30,7 @@ export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections:
   });
 }
 
-/** The relay's own address within a relay address. */
+/** Strips `/to/<reservation id>` from a relayed peer's address, which leaves the URL on which the relay listens. */
 function relayOf(address: string): string {
   const { url } = parseAddress(address);
   return url.slice(0, url.length - pathSuffixIn(url).length);

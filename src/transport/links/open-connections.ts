@@ -59,7 +59,10 @@ export interface Traffic {
 export interface OpenConnectionsPort {
   /** The listener for all events of a connection's channel except its close, which goes to {@link onGone}. */
   listenerFor(connection: OpenConnection): Omit<ChannelListener, 'onClose'>;
-  /** The socket is closed, or there never was one. The connection is already forgotten, but not reported. */
+  /**
+   * The socket is closed, or there never was one. The connection is already removed from the table, but `report` has
+   * not been called for it.
+   */
   onGone(connection: OpenConnection, reason: string, error: HearsayError | undefined): void;
   isUp(peer: PeerId): boolean;
   isClosing(): boolean;
@@ -151,7 +154,8 @@ export class OpenConnections {
 
   shakeHands(connection: OpenConnection, socket: Connection): void {
     const { now, needOf } = this.#options;
-    // An unauthenticated peer is scheduled as a pal, because it may be one. It cannot send much before the handshake.
+    // Until it is authenticated, a peer gets a pal's priority in the read scheduler, because it may be one. It cannot
+    // send much before the handshake ends.
     const isFriend = (): boolean =>
       connection.channel?.peer === undefined || needOf === undefined || needOf(connection.channel.peer) === 'needed';
     const { dialled, address, expected } = connection;
@@ -189,7 +193,7 @@ export class OpenConnections {
     connection?.channel?.terminate(reason);
   }
 
-  /** Reports a failed connection once, unless another one to that peer succeeded. */
+  /** Reports a failed connection once, unless another connection to that peer succeeded. */
   report(connection: OpenConnection, reason: string, error: HearsayError | undefined): void {
     if (connection.reported) return;
     connection.reported = true;

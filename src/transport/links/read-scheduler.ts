@@ -1,15 +1,21 @@
 /**
- * Fair scheduling of reads between connections. Once the messages of an event-loop turn have taken 10 ms, strangers
- * wait for the next turn. A needed peer, such as a pal, waits only once its own messages have taken 10 ms. A waiting
- * connection is paused, so TCP slows its sender. A connection without competitors gets all the time there is.
- * I/O adapter.
+ * Fair scheduling of reads between connections. Once the messages of an event-loop turn have taken 10 ms, connections
+ * of ordinary peers wait for the next turn. A needed peer, such as a pal, waits only once its own messages have taken
+ * 10 ms. A waiting connection is paused, so TCP slows its sender. A connection without competitors gets all the time
+ * there is. I/O adapter.
  */
 import { nextTurn } from '#platform';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
-/** The time budget of one turn (our choice: too short to notice, and a hundred times what most messages take). */
+/**
+ * The time budget for handling received messages in one event-loop turn (our choice: too short to notice, and a hundred
+ * times what most messages take).
+ */
 const TURN_MS = 10;
-/** Used time below this carries over into the next turn, so that a quiet node schedules nothing for each message. */
+/**
+ * The scheduler starts a new turn only once message handlers have used this much time. Less carries over, so that a
+ * quiet node does not schedule a callback for each message.
+ */
 const CARRY_OVER_MS = 1;
 
 interface Reader {

@@ -6,8 +6,8 @@ import type { NetworkKey } from '../channel/hello.ts';
 import type { Identity } from '../identity.ts';
 
 /**
- * Age at which we replace key and certificate. A certificate is valid for seven days, so no peer's clock finds ours too
- * old.
+ * The age at which the Noise static key and its certificate are replaced. A certificate is valid for seven days, so no
+ * peer's clock finds ours too old.
  */
 const RENEW_AFTER_MS = 24 * 60 * 60 * 1000;
 

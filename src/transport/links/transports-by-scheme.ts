@@ -29,7 +29,8 @@ export class TransportsByScheme {
   }
 
   /**
-   * Dials with the transport for the address. @throws HearsayError always of this class, whatever the transport throws
+   * Dials with the transport that serves the address's scheme.
+   * @throws HearsayError for every failure: any other error of the transport is wrapped in `HEARSAY_UNREACHABLE`
    */
   async dial(
     address: string,

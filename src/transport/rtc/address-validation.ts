@@ -1,7 +1,7 @@
 /**
- * Source address validation at an `rtc://` port. The source of a UDP packet can be spoofed, so each caller must first
- * answer a STUN request sent to its address. Until then it costs 12 random bytes and one of {@link MAX_CHALLENGES}
- * slots, and no native code sees its packets.
+ * Source address validation at the UDP port of an `rtc://` listener. The source of a UDP packet can be spoofed, so each
+ * caller must first answer a STUN request sent to its address. Until then it costs 12 random bytes and one of
+ * {@link MAX_CHALLENGES} slots, and no native code sees its packets.
  */
 import { randomBytes } from 'node:crypto';
 import { ofLargestOwner } from '../../base/util/largest-owner.ts';
@@ -10,11 +10,14 @@ import { hostPrefix } from '../address/address.ts';
 import { ICE_TEXT } from './description.ts';
 import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stun.ts';
 
-/** Pending challenges (our choice: at 10,000 spoofed packets a second, a real caller still has 100 ms to answer). */
+/**
+ * The most STUN challenges that may await an answer (our choice: at 10,000 spoofed packets a second, a real caller
+ * still has 100 ms to answer).
+ */
 export const MAX_CHALLENGES = 1_024;
 /**
- * Validated callers whose connection is not open yet: in all, and from one address range. The same bounds as for
- * half-open links.
+ * The most callers that have proved their source address but whose connection is not open yet: in all, and from one
+ * address range. The bounds equal those for half-open links.
  */
 const MAX_OPENING = 64;
 const MAX_OPENING_PER_RANGE = 8;
@@ -28,7 +31,10 @@ export interface UdpSender {
 
 /** The ICE credentials that a caller stated in its first packet. */
 export interface Caller extends UdpSender {
-  /** The ICE username fragment that the caller uses for this node: its own password in hex, then any relay path. */
+  /**
+   * The ICE username fragment that the caller uses for this node: the caller's ICE password in hex, then any relay
+   * path.
+   */
   readonly called: string;
   readonly name: string;
   readonly password: string;

@@ -7,7 +7,7 @@ import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { p256 } from '@noble/curves/nist.js';
 
 export interface Certificate {
-  /** The certificate in PEM, as is `key`. */
+  /** The X.509 certificate in PEM. `key` is its private key, also in PEM. */
   readonly certificate: string;
   readonly key: string;
   /** SHA-256 of the certificate. */
@@ -18,7 +18,7 @@ export interface Certificate {
 const SEQUENCE = 0x30;
 const INTEGER_ONE = Buffer.of(0x02, 1, 1);
 const ECDSA_WITH_SHA256 = der(SEQUENCE, Buffer.from('06082a8648ce3d040302', 'hex'));
-/** `CN=hearsay` */
+/** The X.509 name `CN=hearsay` in DER, which is both the issuer and the subject. */
 const NAME = der(
   SEQUENCE,
   der(0x31, der(SEQUENCE, Buffer.from('0603550403', 'hex'), der(0x0c, Buffer.from('hearsay')))),

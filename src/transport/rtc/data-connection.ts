@@ -9,7 +9,7 @@ import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
 export const WINDOW_BYTES: number = 1024 * 1024;
-/** Overhead charged to the window for each message, or empty messages would be free. */
+/** Overhead charged to the window for each message, so that empty messages also use up the flow-control window. */
 const HEAD_BYTES = 64;
 /** A window update is sent each time this many bytes have been read. */
 const REPORT_BYTES: number = WINDOW_BYTES / 4;

@@ -26,7 +26,7 @@ export interface EndpointDescription {
 export interface HolePunchOptions {
   /** STUN servers, by name or IP address. They are other hearsay nodes. */
   readonly stun: readonly Candidate[];
-  /** The other endpoint's apparent host, for limits per address range. */
+  /** The host to report as the new connection's `remoteHost`, so that limits per address range apply to it. */
   readonly remoteHost: string;
   /** The other endpoint's offer. Without one, this node makes the offer. */
   readonly offer?: EndpointDescription;

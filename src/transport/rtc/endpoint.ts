@@ -47,11 +47,11 @@ export function dial(open: Open, to: RtcAddress, signal: AbortSignal): Promise<C
 /**
  * Synthesises the answer of a listening node. There is no signalling, so the listener's username fragment is made to
  * hold the dialler's ICE password and the relay path: the first STUN packet then tells the listener all it needs. The
- * listener's ICE password is its fingerprint.
+ * listener's ICE password is its certificate's fingerprint.
  * @param password the dialler's ICE password
  */
 function listenerAt({ host, port, fingerprint, door }: RtcAddress, password: string): EndpointDescription {
-  const digits = Buffer.from(fingerprint, 'base64').toString('hex'); // Reads base64url, too.
+  const digits = Buffer.from(fingerprint, 'base64').toString('hex'); // also decodes base64url
   const name = Buffer.from(password).toString('hex') + door;
   return { name, password: digits, fingerprint: digits, part: 'answer', candidates: [{ host, port }] };
 }

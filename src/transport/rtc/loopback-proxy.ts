@@ -15,8 +15,8 @@ const LINGER_MS = 500;
 /** The DTLS content type of handshake records, which is their first byte. */
 const DTLS_HANDSHAKE = 22;
 /**
- * The delay before the first DTLS handshake packet is sent again. One caller in ten is not ready for it, and the native
- * endpoint would retransmit only after a second.
+ * The delay before the first DTLS handshake packet is sent again. One caller in ten is not ready for the first copy,
+ * and the native endpoint would retransmit only after a second.
  */
 const DTLS_RESEND_MS = 50;
 
@@ -52,7 +52,7 @@ export class LoopbackProxy {
     this.#timeout = setTimeout(() => this.cancel(), OPEN_TIMEOUT_MS);
   }
 
-  /** The loopback port that the native endpoint takes for the caller's. */
+  /** The loopback UDP port of the proxy's socket, which the native WebRTC endpoint sees as the caller's port. */
   get innerPort(): number {
     return this.#socket.address().port;
   }

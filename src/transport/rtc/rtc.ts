@@ -60,7 +60,7 @@ async function listen(
 ): Promise<Listening> {
   const library = await loadNative();
   const { certificateFrom } = await loadCertificates();
-  // Connections keep a port open when its listener has closed.
+  // A UDP port stays bound after its listener has closed while connections still use it, so a new listener reuses it.
   const known = ports.get(`${host} ${wanted}`);
   if (known?.reception !== undefined) throw bindFailed(url, wanted);
   const open = async (): Promise<UdpPort> => {

@@ -40,7 +40,10 @@ export function readRequest(packet: Buffer, password: string): BindingRequest | 
     : undefined;
 }
 
-/** @returns the transaction that a success response answers. Never throws. */
+/**
+ * Parses a STUN success response. Never throws.
+ * @returns the transaction id of the request that it answers, or `undefined` for any other packet
+ */
 export function readSuccess(packet: Buffer): Buffer | undefined {
   return attributesOf(packet, SUCCESS) === undefined ? undefined : transactionOf(packet);
 }

@@ -44,7 +44,7 @@ export class UdpPort {
     return this.#sockets.port;
   }
 
-  /** Frees the port, unless it has a listener or a connection. */
+  /** Closes the UDP sockets, unless a listener or a connection still uses them. */
   closeIfEmpty(): void {
     if (this.reception !== undefined || this.#proxies.size > 0) return;
     this.#sockets.close();
@@ -89,7 +89,7 @@ export class UdpPort {
     if (this.reception === undefined) return proxy.end();
     const { onConnection, onVisitor } = this.reception;
     if (door === '' || onVisitor === undefined) return void this.#connect(proxy, onConnection);
-    // A refused caller gets no response, and times out.
+    // `refuse` does nothing: a refused caller gets no response, and its dial times out.
     onVisitor({
       path: door,
       remoteHost: host,
@@ -138,7 +138,10 @@ export class UdpPort {
   }
 }
 
-/** A listener's ICE password: its fingerprint. Only callers that know the whole address pass the connectivity check. */
+/**
+ * The ICE password of a listener: the fingerprint of its certificate, which is part of its address. So only callers
+ * that know the whole address pass the connectivity check.
+ */
 export function passwordOf({ fingerprint }: Pick<Certificate, 'fingerprint'>): string {
   return fingerprint.toString('hex');
 }

@@ -38,7 +38,8 @@ export class UdpSockets {
   static async open(host: string, port: number): Promise<UdpSockets> {
     const first = await bind(host, port);
     if (host !== '0.0.0.0' && host !== '::') return new UdpSockets(first, () => []);
-    // The exclusive bind proved that no other program has the port. A bind with `reuseAddr` would not have noticed.
+    // The exclusive bind above proved that no other program has the UDP port, which is now bound again with `reuseAddr`
+    // to share it with the per-address sockets. A bind with `reuseAddr` would not have noticed.
     const { port: free } = first.address();
     await new Promise<void>((resolve) => first.close(resolve));
     const hosts = (): readonly string[] => localHosts().filter((own) => host === '::' || isIPv4(own));
@@ -49,7 +50,10 @@ export class UdpSockets {
     return this.#main.address().port;
   }
 
-  /** Sends a packet from the local address to which the receiver wrote. */
+  /**
+   * Sends a packet from the local address at which the packets of `to` arrived, so that its NAT and ICE accept the
+   * reply.
+   */
   send(packet: Buffer, to: UdpSender): void {
     const own = this.#own.get(to.asked ?? '');
     if (own !== undefined) return reply(own, packet, to);

@@ -16,7 +16,8 @@ const ABNORMAL_CLOSURE = 1006;
 const MAX_EARLY_BYTES: number = 1024 * 1024;
 
 /**
- * The default transport, for `ws://` and `wss://` addresses. The options are those of Node, and a browser ignores them.
+ * The default transport, for `ws://` and `wss://` addresses. It accepts the options of the Node version, and ignores
+ * them.
  */
 export function wsTransport(_options: WsTransportOptions = {}): Transport {
   return {

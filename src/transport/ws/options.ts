@@ -38,7 +38,7 @@ export interface WsTransportOptions {
   readonly origins?: readonly string[];
   /**
    * IP addresses of proxies in front of this node, such as `127.0.0.1`. They have to name the caller in
-   * `X-Forwarded-For`. Without this, all callers that come through a proxy share the limits of one address.
+   * `X-Forwarded-For`. Without this option, all callers that come through a proxy share the limits of one address.
    */
   readonly proxies?: readonly string[];
   /**

@@ -4,7 +4,10 @@
  */
 import type { Duplex } from 'node:stream';
 
-/** The first byte of a final binary frame, the mask bit, and the length that means 16 more bits. */
+/**
+ * Constants of the frame header (RFC 6455, 5.2): the first byte of a final binary frame, the mask bit, and the length
+ * value 126, which says that a 16-bit length follows.
+ */
 const FINAL_BINARY = 0x82;
 const MASKED = 0x80;
 const LONG = 126;
@@ -12,8 +15,8 @@ const MASK_BYTES = 4;
 const BUFFER_BYTES: number = 64 * 1024;
 
 /**
- * The shared frame buffer. Sockets may still need the bytes before `used`. The operating system mostly takes a frame at
- * once, and then its space is reused.
+ * The buffer in which all sockets' frames are built. Bytes before the offset `used` belong to writes that are still
+ * pending. The operating system mostly takes a frame at once, and then its space is reused.
  */
 let buffer = Buffer.alloc(0);
 let used = 0;
@@ -34,7 +37,8 @@ export function writeFrame(socket: Duplex, message: Uint8Array, isClient: boolea
     frame[2] = length >>> 8;
     frame[3] = length;
   }
-  // A client's mask is zero, see ws.ts.
+  // A client must mask its frames, but a zero mask leaves the payload as it is. `noMask` in ws.ts says why that is
+  // safe.
   if (isClient) frame.writeInt32BE(0, headerBytes - MASK_BYTES);
   frame.set(message, headerBytes);
   socket.write(frame, onSent);

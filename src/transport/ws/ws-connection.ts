@@ -31,7 +31,9 @@ export class WsConnection implements Connection {
   readonly #isClient: boolean;
   #isHeld = false;
   #listener: ConnectionListener | undefined;
-  /** Why we stopped reading. The first reason counts. */
+  /**
+   * Why the connection ended, as reported to `onClose`. Once set it never changes, and no more messages are delivered.
+   */
   #endReason: string | undefined;
   #closed = false;
   #onSent: (() => void) | undefined;
@@ -42,7 +44,8 @@ export class WsConnection implements Connection {
     this.remoteHost = remoteHost;
     this.#socket = socket;
     this.#webSocket = webSocket;
-    // Until somebody listens, TCP holds the data and slows the sender, so we need no buffer with a limit.
+    // The socket stays paused until `listen`. TCP then holds the data and slows the sender, so no buffer is needed
+    // here.
     webSocket.pause();
     webSocket.on('message', (data, isBinary) => (isBinary ? this.#onMessage(data as Buffer) : this.#end('text-frame')));
     // A peer that breaks the protocol gets no closing handshake. The code comes from ws, such as
@@ -76,7 +79,7 @@ export class WsConnection implements Connection {
   /** Sends through `ws`, which keeps the bytes until the system has taken them. */
   #queue(message: Uint8Array): void {
     if (message.length > MAX_WS_FRAME_BYTES) this.#hold();
-    // A message makes at most four fragments, and every node accepts 16.
+    // Fragments a long message for proxies. It makes at most four fragments, and every node accepts up to 16.
     let at = 0;
     for (; !SENDS_WHOLE && message.length - at > MAX_WS_FRAME_BYTES; at += MAX_WS_FRAME_BYTES)
       this.#webSocket.send(message.subarray(at, at + MAX_WS_FRAME_BYTES), { fin: false });
@@ -88,7 +91,8 @@ export class WsConnection implements Connection {
   }
 
   /**
-   * Corks the socket until the next tick, so that all frames leave in one system call: each call wakes the receiver.
+   * Corks the socket until the next tick, so that all fragments leave in one system call, which wakes the receiver
+   * once.
    */
   #hold(): void {
     if (this.#isHeld || this.#socket === null) return;
@@ -118,7 +122,7 @@ export class WsConnection implements Connection {
   }
 
   #onMessage(message: Uint8Array): void {
-    // One read may bring more messages after the one that made us stop.
+    // One socket read may hold several messages. Those that follow the end of the connection are dropped.
     if (this.#endReason === undefined) this.#listener?.onMessage(message);
   }
 

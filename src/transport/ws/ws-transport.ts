@@ -16,12 +16,12 @@ import type { WsTransportOptions } from './options.ts';
 export function wsTransport(options: WsTransportOptions = {}): Transport {
   expectObject('options', options);
   const { tls, page, onRefused, origins = [], proxies = [] } = options;
-  // Programs switch these off with a condition, as in `tls: isPublic && certificates`.
+  // A falsy option counts as absent, because programs write conditions such as `tls: isPublic && certificates`.
   if (tls) expectObject('tls', tls);
   if (page) expectFunction('page', page);
   if (onRefused) expectFunction('onRefused', onRefused);
   const isText = (value: unknown): boolean => typeof value === 'string';
-  // `includes` of a single string would match every part of it, so that becomes a list.
+  // A single string is wrapped in a list, or `includes` would later match any substring of it.
   const listOf = (field: string, given: readonly string[]): readonly string[] => {
     const list = [given].flat();
     expect(list.every(isText), field, 'to be a list of strings', given);

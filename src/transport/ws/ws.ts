@@ -1,7 +1,7 @@
 /**
  * The WebSocket transport (RFC 6455) for Node, on the `ws` package. Each message is one binary WebSocket message.
- * Nobody is authenticated yet at this layer, on either end. So it limits sizes, fragments, headers, sockets and waits,
- * does not compress (100 MiB of zeros deflate to 102 kB), and follows no redirects.
+ * Nobody is authenticated yet at this layer, on either end. So the transport limits sizes, fragments, headers, sockets
+ * and waits, does not compress (100 MiB of zeros deflate to 102 kB), and follows no redirects.
  */
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
@@ -39,8 +39,8 @@ const SOCKET_OPTIONS = {
   /** The most WebSocket frames in one message. A hearsay node sends at most four. */
   maxFragments: 16,
   /**
-   * Pieces in which a frame may arrive. The largest takes 123 of TCP's smallest segments (536 bytes), and we allow
-   * about twice as many.
+   * The most socket reads over which one WebSocket frame may be spread. The largest frame takes 123 of TCP's smallest
+   * segments (536 bytes), and the limit is about twice that.
    */
   maxBufferedChunks: 256,
   /** How long a slow reader may take to answer our close, in ms. */
@@ -48,8 +48,9 @@ const SOCKET_OPTIONS = {
 };
 
 /**
- * Limits of the HTTP request that opens a connection, in ms and bytes. Node's defaults are 60 s, 300 s and 30 s, and
- * the same size: a browser also sends the cookies of other servers on this host.
+ * Limits of the HTTP request that opens a connection, in ms and bytes. The times are far below Node's defaults of 60 s,
+ * 300 s and 30 s. The header size stays at Node's default, because a browser also sends the cookies of other servers on
+ * this host.
  */
 const HTTP_OPTIONS = {
   headersTimeout: 5_000,
@@ -60,15 +61,15 @@ const HTTP_OPTIONS = {
 
 /** The largest HTTP response header that a dial accepts. */
 const MAX_ANSWER_BYTES = 4_096;
-/** IP addresses of one name that we dial (our choice: a dial lasts 5 s, and each has a head start of 250 ms). */
+/** The most IP addresses of one host name to dial (our choice: a dial lasts 5 s, and attempts start 250 ms apart). */
 const MAX_IPS = 8;
 /** A dial fails after this much silence. The abort signal limits the dial as a whole. */
 const DIAL_SILENCE_MS = 5_000;
 
-/** `ws` loads with the first address, because it is a fifth of all code to load. */
+/** Loads the `ws` package at the first listen or dial, because it is a fifth of all the code that a node loads. */
 const loadWs = lazily(() => import('ws'));
 
-/** See `wsTransport` in ws-transport.ts. */
+/** The Node implementation of the WebSocket transport. The public `wsTransport` in ws-transport.ts calls it. */
 export function wsTransport(options: WsTransportOptions = {}): Transport {
   const { maxSockets = DEFAULT_MAX_SOCKETS } = options;
   expect(Number.isSafeInteger(maxSockets) && maxSockets >= 1, 'maxSockets', 'to be a whole number from 1', maxSockets);
@@ -109,12 +110,12 @@ async function listen(
     address: parseAddress(real.href).url,
     close: async () => {
       server.close(); // Frees the port at once. Its callback would wait for the open connections.
-      server.closeAllConnections(); // Only sockets that did not become WebSockets.
+      server.closeAllConnections(); // Closes only sockets that did not become WebSockets.
     },
   };
 }
 
-/** Makes the server of one address, which does not listen yet. @internal */
+/** Creates the HTTP or HTTPS server for a listening address, without binding it yet. @internal */
 export async function openServer(
   at: Address,
   { tls, maxSockets = DEFAULT_MAX_SOCKETS, page, onRefused }: WsTransportOptions,
@@ -124,7 +125,7 @@ export async function openServer(
     response.writeHead(426, { Connection: 'close', Upgrade: 'websocket', 'Content-Type': 'text/plain' });
     response.end('This is a hearsay peer. It speaks WebSocket.\n');
   };
-  // On demand, because these modules take milliseconds to load, and a node may have no WebSockets.
+  // `node:http` and `node:https` are imported on demand: they take milliseconds to load, and a node may never listen.
   const server =
     at.scheme === 'ws'
       ? (await import('node:http')).createServer(HTTP_OPTIONS, page ?? refuse)
@@ -146,7 +147,7 @@ async function openTlsServer(at: Address, tls: WsTransportOptions['tls'], refuse
   if (tls?.cert === undefined || tls.key === undefined) throw listenFailed(at.url, remedy);
   const { createServer } = await import('node:https');
   try {
-    // Node takes any bytes. Its types only know a Buffer.
+    // The cast is safe: Node accepts any Uint8Array as a certificate or key, though its types ask for a Buffer.
     return createServer(
       { ...HTTP_OPTIONS, ...(tls as SecureContextOptions), handshakeTimeout: HTTP_OPTIONS.headersTimeout },
       refuse,
@@ -213,7 +214,7 @@ function isForeignPage(
 ): boolean {
   if (origin === undefined || OWN_COMPUTER.test(origin)) return false;
   if (origins.includes(origin) || origins.includes('*')) return false;
-  // A proxy in front of the node may change the `Host`.
+  // The node's own page at an announced name is recognised by `Origin` alone, because a proxy may rewrite `Host`.
   if (page !== undefined && URL.canParse(origin) && hosts.has(new URL(origin).hostname)) return false;
   const name = host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
   const isOurs = page !== undefined && [`http://${host}`, `https://${host}`].includes(origin) && isIP(name) > 0;
@@ -273,7 +274,7 @@ async function dialName(
 ): Promise<Connection> {
   if (isIP(at.host) > 0) return dial(ws, at, signal, options);
   const answer = lookup(at.host, { all: true }).catch((cause: unknown) => Promise.reject(unreachable(at.url, cause)));
-  // A name server may take longer than the dial.
+  // A DNS lookup cannot be cancelled and may outlast the dial's timeout, so the dial stops waiting when it is aborted.
   const found = await unlessAborted(answer, at.url, signal);
   const admitted = found.filter(({ address }) => admits(address));
   if (admitted.length === 0) throw unreachable(at.url, notAdmitted(at.host));
