@@ -8,7 +8,7 @@ import type { EndpointDescription, Candidate } from '../../transport/rtc/descrip
 import type { Connection, Transport } from '../../transport/transport.ts';
 import type { SignallingPort, SignallingMessage } from './signalling-agent.ts';
 
-/** Concurrent attempts beyond which offers are refused. Each attempt takes 30 s at most. */
+/** The most concurrent hole-punching attempts. Further offers from peers are refused. An attempt takes 30 s at most. */
 const MAX_ATTEMPTS = 8;
 
 export interface HolePuncherPort {
@@ -20,7 +20,7 @@ export interface HolePuncherPort {
   /** Whether the peer accepts mDNS candidates. Link protocol v1 refuses a description that has one. */
   acceptsMdnsNames(peer: PeerId): boolean;
   signal(word: SignallingMessage): void;
-  /** An attempt opened a direct connection. `begins`: whether this node initiates the handshake. */
+  /** An attempt opened a direct connection. `begins`: whether this node initiates the Noise handshake. */
   opened(peer: PeerId, connection: Connection, begins: boolean): void;
 }
 

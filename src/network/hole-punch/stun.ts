@@ -7,12 +7,13 @@ import { parseIp } from '../../transport/address/ip.ts';
 import type { Candidate } from '../../transport/rtc/description.ts';
 import { answerStun } from '../../transport/rtc/rtc-transport.ts';
 
-/** STUN servers for one attempt. The second is a fallback. */
+/** The most STUN servers for one hole-punching attempt. The second is a fallback. */
 const MAX_STUN_SERVERS = 2;
 
 /**
- * Picks STUN servers from the most recently dialled addresses.
- * @param dialled addresses of current links, the latest last. They may come from peers, so only plain hosts pass
+ * Picks STUN servers: the last `ws://` or `rtc://` addresses in the list.
+ * @param dialled the addresses at which this node dialled its current links. They may come from peers, so only IP
+ *   addresses and well-formed host names pass
  */
 export function stunServers(dialled: readonly string[]): readonly Candidate[] {
   const servers = dialled.map(parseAddress).flatMap(({ scheme, host, port }) => {
@@ -22,7 +23,10 @@ export function stunServers(dialled: readonly string[]): readonly Candidate[] {
   return servers.slice(-MAX_STUN_SERVERS);
 }
 
-/** Serves STUN at the UDP port of the same number as each `ws://` listening address. @returns a function that stops */
+/**
+ * Serves STUN at the UDP port of the same number as each `ws://` listening address.
+ * @returns a function that stops these STUN servers
+ */
 export function serveStunAt(listening: readonly string[]): () => void {
   // Errors are ignored: without STUN, hole punching merely succeeds less often.
   const answering = listening

@@ -5,20 +5,29 @@
 
 /** HyParView's parameters. Every peer of a topic should use the same values. */
 export interface OverlayConfig {
-  /** Size of the active view, not counting leaves. At least 2. @defaultValue 5 peers (paper: fanout 4 + 1) */
+  /**
+   * The most neighbours in the active view, not counting leaves: peers that cannot be dialled, or that only receive or
+   * only send. At least 2.
+   * @defaultValue 5 peers (paper: fanout 4 + 1)
+   */
   readonly activeViewSize: number;
-  /** Size of the passive view, which holds replacements for neighbours. @defaultValue 30 peers (paper) */
+  /** The most peers in the passive view, which holds replacements for neighbours. @defaultValue 30 peers (paper) */
   readonly passiveViewSize: number;
-  /** ARWL: how far a ForwardJoin or a Shuffle walks, whatever it claims. @defaultValue 6 hops (paper) */
+  /**
+   * The active random walk length (ARWL): the most hops of a ForwardJoin or a Shuffle. A higher TTL in a received
+   * message is capped to it.
+   * @defaultValue 6 hops (paper)
+   */
   readonly activeWalkHops: number;
   /**
-   * PRWL: with this many hops left, a ForwardJoin puts the newcomer into the passive view.
+   * The passive random walk length (PRWL): with this many hops left, a ForwardJoin puts the newcomer into the passive
+   * view.
    * @defaultValue 3 hops (paper)
    */
   readonly passiveWalkHops: number;
-  /** ka: peers of the active view in a Shuffle. @defaultValue 3 peers (paper) */
+  /** How many peers of the active view a Shuffle lists (the paper's ka). @defaultValue 3 peers (paper) */
   readonly shuffleActive: number;
-  /** kp: peers of the passive view in a Shuffle. @defaultValue 4 peers (paper) */
+  /** How many peers of the passive view a Shuffle lists (the paper's kp). @defaultValue 4 peers (paper) */
   readonly shufflePassive: number;
   /** Time between two of our Shuffles, ± 10 %: the paper's cycle. @defaultValue 60,000 ms (iroh-gossip) */
   readonly shuffleIntervalMs: number;
@@ -28,28 +37,29 @@ export interface OverlayConfig {
    */
   readonly maxAnchors: number;
   /**
-   * Age at which a link can be an anchor, and walks prefer it.
+   * The age from which a neighbour link can be an anchor, which cannot be displaced. Random walks also prefer such
+   * links.
    * @defaultValue 120,000 ms (measured: two shuffle intervals keep a new overlay random)
    */
   readonly anchorAgeMs: number;
   /**
-   * How long a dismissed neighbour is refused.
-   * @defaultValue 300,000 ms (our choice: half of the time for which newcomers get what they missed. So a wrong
-   *   dismissal loses nothing)
+   * How long a neighbour that was dropped as useless is refused.
+   * @defaultValue 300,000 ms (our choice: half of the time for which a new neighbour is sent the rumors that it missed,
+   *   so a wrong dismissal loses nothing)
    */
   readonly dismissedMs: number;
   /**
-   * The most neighbours that are leaves.
+   * The most neighbours that are leaves: peers that cannot be dialled, or that only receive or only send.
    * @defaultValue 10 peers (our choice: enough when two of three peers are leaves)
    */
   readonly maxLeaves: number;
   /**
-   * How long a Join or a Neighbor may go unanswered, dial included.
+   * How long a Join or Neighbor request may go unanswered, dial included.
    * @defaultValue 10,000 ms (our choice: twice the handshake timeout)
    */
   readonly requestTimeoutMs: number;
   /**
-   * The most Joins and Neighbors of this node that await an answer.
+   * The most Join and Neighbor requests of this node that await an answer.
    * @defaultValue 16 (our choice: three full active views)
    */
   readonly maxRequests: number;
@@ -59,7 +69,7 @@ export interface OverlayConfig {
    */
   readonly joinsPerSecond: number;
   /**
-   * Refused Joins after which this node stops following the contacts in the refusals.
+   * The most redirects to follow while joining. A peer that refuses a Join redirects it by naming other members.
    * @defaultValue 8 refusals (our choice: 5^8 peers)
    */
   readonly maxRedirects: number;
@@ -79,13 +89,14 @@ export interface OverlayConfig {
    */
   readonly maxWalksPerNeighbor: number;
   /**
-   * The first back-off before known peers are asked again to fill the active view; it doubles each time. Walks avoid
-   * links younger than this.
+   * The first back-off before known peers are asked again to fill the active view; it doubles each time. Random walks
+   * avoid links younger than this.
    * @defaultValue 2,000 ms (our choice: longer than a ForwardJoin walks)
    */
   readonly repairFirstMs: number;
   /**
-   * The cap of the back-off that starts at `repairFirstMs`, and how long a refused peer is offered to others.
+   * The cap of the back-off that starts at `repairFirstMs`, and how long a peer whose Neighbor request was refused is
+   * suggested to the next refused peer.
    * @defaultValue 60,000 ms (our choice: a shuffle interval)
    */
   readonly repairMaxMs: number;
@@ -114,13 +125,18 @@ export const DEFAULT_OVERLAY_CONFIG: OverlayConfig = Object.freeze({
   repairMaxMs: 60_000,
 });
 
-/** Contacts in one message (paper: 1 + ka + kp). Part of the wire format, so it cannot be configured. */
+/**
+ * The most contacts in one overlay message (paper: 1 + ka + kp). The wire format fixes it, so it cannot be configured.
+ */
 export const MAX_CONTACTS = 8;
 
 /** The settings that a user may choose. */
 export type OverlayChoice = Partial<Pick<OverlayConfig, 'activeViewSize' | 'shuffleIntervalMs'>>;
 
-/** Completes a user's choice with the defaults. All slots of the active view but one can be anchors. */
+/**
+ * Completes a user's settings with the defaults. All slots of the active view but one can hold anchors: long-lived
+ * links that newcomers cannot displace.
+ */
 export function overlayConfig({
   activeViewSize = DEFAULT_OVERLAY_CONFIG.activeViewSize,
   shuffleIntervalMs = DEFAULT_OVERLAY_CONFIG.shuffleIntervalMs,

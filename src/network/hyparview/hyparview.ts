@@ -49,12 +49,15 @@ export class HyParView {
     this.#shuffleProtocol = new ShuffleProtocol(config, random, this.#step, this.#views);
   }
 
-  /** Neighbours, without the leaves. Oldest first. */
+  /** The neighbours in the active view, oldest first. Neighbours in the `leaf` role are listed in `leaves` instead. */
   get activeView(): readonly PeerId[] {
     return this.#views.active.members.map(({ contact }) => contact.peer);
   }
 
-  /** The neighbours that are leaves, oldest first. */
+  /**
+   * The neighbours that are leaves, oldest first. A leaf cannot be dialled, or only receives or only sends, and takes
+   * no slot of the active view.
+   */
   get leaves(): readonly PeerId[] {
     return this.#views.active.leaves.map(({ contact }) => contact.peer);
   }
@@ -162,7 +165,7 @@ export class HyParView {
   }
 
   #onShuffleTimer(): void {
-    // Shuffle rarely without churn: in a small topic, every member soon knows all others.
+    // While no members come or go, Shuffles are rare: in a small topic, every member soon knows all others.
     const calm = this.#views.takeChurn() ? 1 : IDLE_SHUFFLE_FACTOR;
     this.#setShuffleTimer(jittered(calm * this.#config.shuffleIntervalMs, SHUFFLE_JITTER_PERCENT, this.#random));
     this.#search.clearAvoided();
@@ -178,8 +181,8 @@ export class HyParView {
   }
 
   /**
-   * Dismisses the oldest of the silent neighbours, but only from a full active view. Leaves are exempt, because they
-   * have nothing to forward.
+   * Replaces the oldest of the neighbours that forward no rumors, but only if the active view is full. Neighbours in
+   * the `leaf` role are exempt, because they have nothing to forward.
    */
   #onSilenceNoticed(peers: readonly PeerId[]): void {
     const { isFull, members } = this.#views.active;
@@ -191,7 +194,8 @@ export class HyParView {
     const link = this.#views.active.get(peer);
     if (link !== undefined) this.#views.down(link, 'lost');
     const request = this.#search.requests.take(peer);
-    // The peer is probably alive: it may have closed an idle link just as we asked.
+    // The peer stays in the passive view, since it is probably alive: it may have closed an idle link as the request
+    // came.
     if (request !== undefined) this.#search.failed(request, true);
     else if (link !== undefined) this.#search.fill();
   }

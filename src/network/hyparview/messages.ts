@@ -20,7 +20,10 @@ export interface OverlayContact {
  */
 export type Priority = 'low' | 'high' | 'probe';
 
-/** Identifies a request and the link it leads to (test/rules.md#h13). A u32, counted by the peer that asks. */
+/**
+ * Identifies a Join or Neighbor request and the neighbour link that it creates, so that a late message about an earlier
+ * link is ignored (test/rules.md#h13). A u32, counted by the peer that asks.
+ */
 export type Generation = number;
 
 export type Join = {
@@ -59,8 +62,8 @@ export type Disconnect = {
   readonly offer: OverlayContact | null;
 };
 /**
- * A random walk that exchanges passive-view entries. `generation`: that of the link over which it comes. `contacts`: at
- * most 8. `nonce`: a u32 from 1, new for each Shuffle of an origin.
+ * A random walk that exchanges passive-view entries. `generation`: identifies the neighbour link over which the Shuffle
+ * arrives. `contacts`: at most 8. `nonce`: a u32 from 1, new for each Shuffle of an origin.
  */
 export type Shuffle = {
   readonly type: 'Shuffle';
@@ -84,7 +87,9 @@ export type ShuffleReply = {
 export type OverlayMessage =
   Join | JoinReply | ForwardJoin | Neighbor | NeighborReply | Disconnect | Shuffle | ShuffleReply;
 
-/** The nonce of the ShuffleReply before a Disconnect. */
+/**
+ * The nonce of a ShuffleReply that answers no Shuffle: it gives a neighbour other contacts just before a Disconnect.
+ */
 export const PARTING_NONCE = 0;
 
 /**
@@ -93,7 +98,10 @@ export const PARTING_NONCE = 0;
  */
 export type OverlayTimer = 'shuffle' | 'requests' | 'repair';
 
-/** A node's role in an overlay. A leaf cannot be dialled, or only hears or only tells (test/rules.md#leaves). */
+/**
+ * A node's role in an overlay. A `leaf` cannot be dialled, or only receives or only sends rumors. It attaches to
+ * members outside their active views, and accepts no neighbours itself (test/rules.md#leaves).
+ */
 export type OverlayRole = 'member' | 'leaf';
 
 /** An input of the HyParView core. */
@@ -104,16 +112,16 @@ export type OverlayInput =
   | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined; readonly isDialable?: boolean }
   /** Join through one of these peers. The core asks the first 8, one after another. */
   | { readonly type: 'JoinRequested'; readonly contacts: readonly OverlayContact[] }
-  /** Make this peer from the address book a neighbour, in case it is in another part of the topic. */
+  /** Ask this peer from the topic's address book to become a neighbour, in case it is across a network partition. */
   | { readonly type: 'ProbeRequested'; readonly contact: OverlayContact }
-  /** Most of what a neighbour sends is useless, so it is to be replaced. */
+  /** Most of the rumors that this neighbour sends are useless, so drop it and find another. */
   | { readonly type: 'Dismissed'; readonly peer: PeerId }
   /** These neighbours, oldest first, forward nothing. If the active view is full, one of them is replaced. */
   | { readonly type: 'SilenceNoticed'; readonly peers: readonly PeerId[] }
   /** A message arrived. The link has authenticated `from`. */
   | { readonly type: 'MessageReceived'; readonly from: PeerId; readonly message: OverlayMessage }
   | { readonly type: 'TimerFired'; readonly timer: OverlayTimer }
-  /** The link closed or its heartbeat failed. */
+  /** The link to the peer closed, or its heartbeat failed. */
   | { readonly type: 'LinkLost'; readonly peer: PeerId }
   | { readonly type: 'ConnectFailed'; readonly peer: PeerId }
   /** Leave the topic. The core ignores all later inputs. */
@@ -121,9 +129,9 @@ export type OverlayInput =
 
 /** An effect that the HyParView core asks its caller to perform. */
 export type OverlayEffect =
-  /** Send over the open link. If it is gone, do nothing: `LinkLost` has come or will. */
+  /** Send a message over the existing link to the peer. Without a link, do nothing: the core gets `LinkLost` anyway. */
   | { readonly type: 'Send'; readonly to: PeerId; readonly message: OverlayMessage }
-  /** Send over the open link, or dial first. */
+  /** Send a request to the peer, and dial it first if there is no link. */
   | { readonly type: 'Connect'; readonly to: OverlayContact; readonly message: Join | Neighbor }
   /** This topic no longer needs the link. Send what is queued first, and keep the link if something else needs it. */
   | { readonly type: 'Close'; readonly peer: PeerId }
@@ -145,13 +153,13 @@ export type OverlayEvent =
   | { readonly type: 'NeighborUp'; readonly peer: PeerId }
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: DownReason }
   /**
-   * No neighbours, and no peers left to ask. The caller answers with a `JoinRequested` from its address book. Repeats,
-   * less and less often.
+   * This node has no neighbours in the topic, and no peers left to ask. The caller answers with a `JoinRequested` from
+   * its address book. The event repeats with exponential back-off.
    */
   | { readonly type: 'Isolated' }
   /**
-   * Contacts for the address book. Contacts in forwarded Shuffles are excluded: they are neighbours' neighbours, and
-   * links to them would form cliques.
+   * Newly received contacts, for the topic's address book. Contacts in forwarded Shuffles are excluded: they are
+   * neighbours' neighbours, and links to them would form cliques.
    */
   | { readonly type: 'Learned'; readonly contacts: readonly OverlayContact[] }
   | {

@@ -4,7 +4,7 @@
  */
 import { isPersonName } from '../../marks/names.ts';
 
-/** Topic tags in one announcement (our choice: they fit into one TXT string). */
+/** The number of topic tags in an mDNS announcement, padded with decoys (our choice: they fit into one TXT string). */
 export const MAX_TAGS = 16;
 /** The service type of DNS-SD. */
 export const SERVICE = '_hearsay._tcp.local';
@@ -17,7 +17,7 @@ export interface Announcement {
   readonly disguise?: string | undefined;
   /** 16 topic tags of 8 hex digits. Members of a topic or group recognise its tag; to others all look random. */
   readonly members?: readonly string[] | undefined;
-  /** The user's display name, present only during a search for people. */
+  /** The user's display name, present only while the user searches the LAN for new people. */
   readonly name?: string | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Salted hashes for LAN discovery: blinded peer ids that only pals recognise, topic tags that only members recognise,
- * and the hashes of pairing.
+ * and the commitments and comparison code with which two people pair.
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -12,7 +12,7 @@ const CODE_DIGITS = 6;
 export interface BlindedId {
   /** The announced value: 16 hex digits of salt, then 16 of a hash. */
   readonly shown: string;
-  /** The access key of the LAN listener, 32 hex digits. Only peers that know the id can compute it. */
+  /** The access key of the LAN listener, 32 hex digits. Only peers that know the unblinded peer id can compute it. */
   readonly key: string;
 }
 

@@ -15,12 +15,12 @@ import type { Announcement } from './announcement.ts';
 
 /** How long an instance name, port and salt are used before they rotate. */
 export const ROTATE_MS: number = 15 * 60_000;
-/** How often each new announcement or query is sent, because Wi-Fi loses packets. */
+/** How many times each new mDNS announcement or query is sent, because Wi-Fi loses packets. */
 const SEND_COUNT = 2;
 const RESEND_MS = 1_000;
 /**
- * The least time between two announcements, however many queries arrive (our choice: with two of these and a dial, pals
- * still connect within a second).
+ * The least time between two announcements, however many queries arrive (our choice: with two such intervals and a
+ * dial, pals still connect within a second).
  */
 const ANNOUNCE_INTERVAL_MS = 250;
 /**
@@ -28,7 +28,10 @@ const ANNOUNCE_INTERVAL_MS = 250;
  * when another pal goes missing.
  */
 const QUERY_INTERVAL_MS = 1_000;
-/** The query interval during a search for people. A person who has not answered for `GONE_MS` leaves the list. */
+/**
+ * The mDNS query interval while the user searches the LAN for new people. A person who has not answered for `GONE_MS`
+ * leaves the list.
+ */
 const LOOK_INTERVAL_MS = 10_000;
 const GONE_MS = 35_000;
 
@@ -45,7 +48,7 @@ const MAX_PEOPLE = 64;
 /** The least time between two dials of one announced pal. */
 const DIAL_INTERVAL_MS = 5_000;
 
-/** A person on the LAN who is also searching for people. */
+/** A person on the LAN whose node announces a display name, because that person is also looking for new pals. */
 export interface DiscoveredPerson {
   readonly id: string;
   readonly name: string;
@@ -68,14 +71,14 @@ export type NearbyInput =
   /** A pal has no link, a topic has no neighbour, or this node changed networks. */
   | { readonly type: 'Missed' }
   | { readonly type: 'TopicOpened' }
-  /** The user started or stopped a search for people. */
+  /** The user started or stopped searching the LAN for new people. */
   | { readonly type: 'LookChanged'; readonly isLooking: boolean }
   | { readonly type: 'TimerFired' };
 
 export type NearbyEffect =
   | { readonly type: 'Query' }
   | { readonly type: 'Announce' }
-  /** Choose a new instance name, port and salt. */
+  /** Choose a new mDNS instance name, listening port and salt, so that observers cannot track this node. */
   | { readonly type: 'Rotate' }
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
   /** Dial a host whose tags match a topic in which this node has no neighbour. */
@@ -88,7 +91,7 @@ export type NearbyEffect =
 export interface DiscoveryPort {
   /** Pals without a link. */
   missing(): readonly PeerId[];
-  /** Whether an announced blinded id belongs to the peer. */
+  /** Whether an announced blinded id, which is a salted hash of a peer id, belongs to the peer. */
   isDisguise(disguise: string, peer: PeerId): boolean;
   /** The topics in which we have no neighbour. */
   lonely(): readonly string[];
@@ -113,11 +116,13 @@ export class DiscoveryCore {
   #queriesLeft = 0;
   #queriedMs = -Infinity;
   #isLooking = false;
-  /** Blinded ids seen so far, each with the pal that it matched, if any. */
+  /** The blinded ids (salted hashes of peer ids) announced so far, each with the pal that it matched, if any. */
   readonly #known = new Map<string, SeenBlindedId>();
-  /** Tag lists that have been matched against this node's topics. */
+  /**
+   * The announced lists of topic tags that were already compared with this node's topics, so that each is hashed once.
+   */
   readonly #seenTags = new Set<string>();
-  /** The number of new announcements in the current window, by host. */
+  /** The number of new announcements in the current rate-limit window, by host. */
   readonly #new = new Map<string, number>();
   #windowMs = -Infinity;
   /** The people found by the current search, by instance name. */
@@ -147,7 +152,8 @@ export class DiscoveryCore {
       case 'Missed':
         return this.#onMissed();
       case 'TopicOpened':
-        // Rotation is delayed, because several topics often open at once and one new announcement covers all.
+        // A new topic needs a new announcement with its tag. That rotation is delayed, because several topics often
+        // open at once and one announcement covers all.
         this.#rotateAtMs = Math.min(this.#rotateAtMs, this.#nowMs + RESEND_MS);
         return this.#onMissed();
       case 'LookChanged':
@@ -175,7 +181,8 @@ export class DiscoveryCore {
   #onLookChanged(isLooking: boolean): void {
     this.#isLooking = isLooking;
     this.#people.clear();
-    // Rotate, so that the public display name cannot be linked to earlier or later announcements.
+    // The announced identifiers rotate, so that the public display name cannot be linked to earlier or later
+    // announcements.
     this.#effects.push({ type: 'Rotate' });
     if (isLooking) this.#query(SEND_COUNT);
   }
@@ -208,7 +215,10 @@ export class DiscoveryCore {
     return added;
   }
 
-  /** Whether an announcement has tags that were not matched yet. A node has different tags at each of its addresses. */
+  /**
+   * Whether an announcement has topic tags that were not yet compared with this node's topics, and the rate limit
+   * allows the comparison. A node has different tags at each of its addresses.
+   */
   #hasNewTags(host: string, { members }: Announcement, isAllowed: boolean): boolean {
     const tags = members?.join('');
     if (tags === undefined || this.#seenTags.has(tags) || !(isAllowed || this.#allowsNew(host))) return false;

@@ -21,14 +21,17 @@ export interface NearbyPerson {
   greet(): Promise<Greeted>;
 }
 
-/** The result of a mutual greeting, which both people must confirm. */
+/**
+ * The result of pairing, once two people have called `greet` for each other. Both must compare `code` and then accept.
+ */
 export interface Greeted {
   readonly peer: PeerId;
   /** Six digits. If both screens show the same, there is no man in the middle. */
   readonly code: string;
   /**
    * Adds them as a pal. Resolves once they have added you, too.
-   * @throws HearsayError `HEARSAY_TIMEOUT` if they have not when the search ends. Then they are no pal of yours.
+   * @throws HearsayError `HEARSAY_TIMEOUT` if they have not added you when the search ends. A pal that this call added
+   *   is then removed again.
    */
   accept(): Promise<void>;
 }
@@ -38,7 +41,7 @@ export interface NearbyPort {
   readonly clock: Clock;
   /** The user's display name. */
   readonly name: string;
-  /** Whether pals may discover this node at any time, and not only during a search for people. */
+  /** Whether pals may discover this node at any time, and not only while the user searches the LAN for new people. */
   readonly showsPals: boolean;
   /** Where to listen: `0.0.0.0` for all networks, or `127.0.0.1`. */
   readonly host: string;
@@ -70,7 +73,10 @@ export interface NearbyPort {
 export interface Nearby {
   /** See `HearsayNode.nearby$`. */
   readonly people$: Observable<readonly NearbyPerson[]>;
-  /** Starts announcing to pals, if `showsPals` is set. @throws HearsayError `HEARSAY_NOT_SUPPORTED` */
+  /**
+   * Starts announcing this node to pals by mDNS, if `showsPals` is set.
+   * @throws HearsayError `HEARSAY_NOT_SUPPORTED`
+   */
   start(): Promise<void>;
   /** Queries the network again, because a pal has no link or a topic has lost a neighbour. */
   missed(): void;

@@ -21,7 +21,7 @@ import type { NearbyEffect, NearbyInput } from './discovery-core.ts';
 import type { Nearby, NearbyPerson, NearbyPort } from './nearby-types.ts';
 import { PeopleSearch } from './people-search.ts';
 
-/** How long a search for people lasts. */
+/** How long one subscription to `node.nearby$` searches the LAN for new people. */
 const SEARCH_MS: number = 10 * 60_000;
 const LOOPBACK = '127.0.0.1';
 
@@ -187,7 +187,8 @@ class MdnsNearby implements Nearby {
 
   /** The tags of this node's topics, for each of its local addresses. */
   #topicTags(id: string): ReadonlyMap<string, readonly TopicTag[]> {
-    // With more than `MAX_TAGS` topics, a random subset is announced: the hashes differ for each announcement.
+    // With more than `MAX_TAGS` topics, the announced subset is chosen by a hash with the announcement's id, so it
+    // changes with each rotation.
     const topics = this.#port
       .topics()
       .map(({ topic }) => ({ topic, rank: topicTag(topic, id, '').key }))

@@ -1,4 +1,7 @@
-/** The agent `nearby`, which exchanges the messages of pairing.ts as pokes. It runs only during a search for people. */
+/**
+ * The agent `nearby`, which exchanges the messages of pairing.ts as pokes. It runs only while the user searches the LAN
+ * for new people.
+ */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';
 import type { Agent, Effect } from '../../base/agent.ts';

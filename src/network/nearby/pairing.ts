@@ -2,18 +2,18 @@
  * Pairing by a short authentication string: two people rule out a man in the middle by comparing six digits.
  *
  *   1. Each side sends a commitment to a random nonce.
- *   2. A side that has the other's commitment, and whose user greeted, reveals its nonce.
+ *   2. A side that has the other's commitment, and whose user has chosen ("greeted") the other, reveals its nonce.
  *   3. The digits derive from both ids and both nonces.
  *
- * An attacker must choose its nonces before it knows those of the two, so it succeeds once in a million attempts. A
- * user gets three attempts. Sans-I/O.
+ * An attacker must choose its nonces before it knows the nonces of the two people, so it succeeds once in a million
+ * attempts. A user gets three attempts. Sans-I/O.
  */
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 /** Pairing attempts that the user may start without accepting anybody. */
 const MAX_TRIES = 3;
-/** The most peers to remember that sent a commitment, and that the user has not greeted. */
+/** The most pairing attempts to remember that peers began with a commitment, and that the user has not answered. */
 const MAX_CALLERS = 32;
 
 export type PairingInput =
@@ -27,11 +27,11 @@ export type PairingInput =
 export type PairingEffect =
   | { readonly type: 'SendCommitment'; readonly to: PeerId; readonly commitment: string }
   | { readonly type: 'SendNonce'; readonly to: PeerId; readonly nonce: string }
-  /** Show these digits to the user. */
+  /** Show this six-digit code to the user, who compares it with the one on the peer's screen. */
   | { readonly type: 'Compare'; readonly peer: PeerId; readonly code: string }
   /** The peer violated the protocol, so this attempt has failed. */
   | { readonly type: 'Fail'; readonly peer: PeerId }
-  /** Refuse the input. */
+  /** Refuse the poke that brought the input: the user has no pairing attempts left, or the peer broke the protocol. */
   | { readonly type: 'Refuse'; readonly reason: 'too-many-tries' | 'unexpected' };
 
 export interface PairingHashes {
@@ -41,7 +41,7 @@ export interface PairingHashes {
 }
 
 interface PairingAttempt {
-  /** This node's nonce, once the user has greeted the peer. */
+  /** This node's nonce, which exists once the user has chosen to pair with the peer. */
   nonce: string | undefined;
   isNonceSent: boolean;
   /** The peer's commitment. */
@@ -53,7 +53,7 @@ export class Pairing {
   readonly #hashes: PairingHashes;
   /** Attempts in progress, by peer, oldest first. */
   readonly #attempts = new Map<PeerId, PairingAttempt>();
-  /** Peers whose digits the user saw, and has not accepted. */
+  /** Peers whose pairing code the user has seen but not accepted. Accepting one gives the user that attempt back. */
   readonly #compared = new Set<PeerId>();
   #tries = 0;
 
@@ -82,7 +82,8 @@ export class Pairing {
     if (this.#tries >= MAX_TRIES) return [{ type: 'Refuse', reason: 'too-many-tries' }];
     this.#tries += 1;
     const before = this.#attempts.get(peer);
-    // A peer that has seen a nonce of this node must commit again.
+    // If this node has already revealed a nonce to the peer, the peer's old commitment is discarded: it must commit
+    // anew.
     const attempt: PairingAttempt = {
       nonce,
       isNonceSent: false,
@@ -98,7 +99,7 @@ export class Pairing {
   #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
     const attempt = this.#attempts.get(from);
     if (attempt === undefined || attempt.isNonceSent) {
-      // The peer starts a new attempt. The user has to greet it again, with a fresh nonce.
+      // The peer starts a new attempt. The user must choose the peer again, so that this node uses a fresh nonce.
       this.#attempts.delete(from);
       this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
       this.#trim();

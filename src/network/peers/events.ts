@@ -37,14 +37,15 @@ export type NodeEvent =
   /** The peer added us, dropped us, or came back without its data. */
   | { readonly type: 'pal-added' | 'pal-dropped' | 'pal-reset'; readonly peer: PeerId }
   /**
-   * A topic gained or lost a neighbour. A lost one was `displaced` or `evicted` for another, `left`, was `lost` with
-   * its link, went because this node is `leaving`, or was `dismissed` because most of what it sent was useless.
+   * A topic gained or lost a neighbour. Reasons for a loss: `displaced` (this node gave its slot to another peer),
+   * `evicted` (it gave this node's slot away), `left` (it left the topic), `lost` (its link failed), `leaving` (this
+   * node left the topic), and `dismissed` (most of what it sent was useless).
    */
   | { readonly type: 'neighbor-up'; readonly topic: string; readonly peer: PeerId }
   | { readonly type: 'neighbor-down'; readonly topic: string; readonly peer: PeerId; readonly reason: DownReason }
   /**
-   * A message was ignored. Most of these are overlay messages that crossed. `unknown-type`: the message is from a newer
-   * version.
+   * A message from a peer was ignored. Most are overlay messages that were outdated by one sent the other way at the
+   * same time. The reason `unknown-type` means that the message is from a newer version.
    */
   | { readonly type: 'ignored'; readonly peer: PeerId; readonly reason: string; readonly count: number }
   /** Rumors that a pal missed while offline were dropped before it got them. */

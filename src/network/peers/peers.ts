@@ -109,14 +109,17 @@ export class Peers {
   #relayServer: RelayServer | undefined;
   readonly #holePuncher: HolePuncher;
   /**
-   * Opens a hole-punched connection. Undefined if the user chose no transport that can, perhaps to hide the address.
+   * Opens a hole-punched connection. Undefined if none of the user's transports can hole-punch, which the user may have
+   * chosen to hide the node's IP address.
    */
   readonly #meet: Transport['meet'];
   readonly #directAddresses: DirectAddresses;
   /** Unsigned addresses that others gave for a peer. See {@link told}. */
   readonly #addressHints = new Map<PeerId, readonly string[]>();
   #discovers: boolean | 'all';
-  /** Releases each link that only `discover('all')` needs. The member that was named longest ago comes first. */
+  /**
+   * For each link that only `discover('all')` keeps, the function that releases it. Least recently named peer first.
+   */
   readonly #members = new Map<PeerId, () => void>();
   #stopStun: () => void = () => undefined;
 
@@ -292,18 +295,19 @@ export class Peers {
       store,
     } = this.#options;
     await this.#directAddresses.listen(this.#links, store);
-    // A page can listen by default only with a transport of its app.
+    // A browser has a default listener only if the app supplies a transport that can listen. `open` did not foresee
+    // that case, so the relay server is loaded here.
     if (this.#relayServer === undefined && this.#directAddresses.listening.length > 0) await this.#openRelayServer();
     if (this.#meet !== undefined && carry !== false) this.#stopStun = serveStunAt(this.#directAddresses.listening);
-    // A reservation at a known relay may have opened by now.
+    // A relay reservation may have opened while the listeners were starting, so relay addresses are included.
     this.#addresses.announce([...this.#directAddresses.direct, ...this.#connections.relayAddresses]);
     this.#directAddresses.settle();
     for (const address of bootstrap) this.need(address, 'bootstrap');
   }
 
   /**
-   * Leaves all topics and ignores what peers send from now on. Keeps the links, so that others see a lost link and not
-   * a kick.
+   * Leaves all topics and ignores what peers send from now on. Keeps the links until `close`, so that subscribers see a
+   * lost link, after which they resubscribe, and not a kick.
    */
   leave(): void {
     this.#directAddresses.leave();
@@ -323,7 +327,8 @@ export class Peers {
   /** Dials a peer that our user named, as {@link connectPeer} does. */
   async connect(addresses: readonly string[], peer: PeerId): Promise<void> {
     await connectPeer(this.#links, peer, addresses);
-    // The address that worked comes first. If this pal is on a network of ours, others may be, too.
+    // The address that worked is now first in the address book. Its host and private network become trusted for dials,
+    // because other peers may be on that network too.
     this.#guard.named(this.#addresses.of(peer).slice(0, 1));
   }
 
@@ -332,7 +337,7 @@ export class Peers {
     return [...this.#connections.all].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
   }
 
-  /** See {@link Links.openGate}. */
+  /** Opens a LAN listener that accepts only connections with an admitted access key. See {@link Links.openGate}. */
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
     return this.#links.openGate(address, admits);
   }
@@ -367,14 +372,17 @@ export class Peers {
    */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
-      // The overlay holds the link while its request is pending, so it can be released here.
+      // The overlay keeps the link while its own request is pending, so the hold from `greet` can be released at once.
       this.overlays.memberAt(topic, peer);
       release();
     };
     this.greet(address).then(joined, () => undefined);
   }
 
-  /** Keeps links to the nodes at these addresses, which our user named, until the result is called. */
+  /**
+   * Keeps links to the nodes at these addresses, which the user named.
+   * @returns a function that releases the links
+   */
   contact(addresses: readonly string[]): () => void {
     this.#guard.named(addresses);
     const releases = addresses.map((address) => this.need(address, Symbol('contact')));
@@ -399,7 +407,10 @@ export class Peers {
     return this.#addresses.contact(peer).record;
   }
 
-  /** Keeps a link to the peer with that address record, which is dialled as a stranger. Ignores a bad record. */
+  /**
+   * Under `discover('all')`, keeps a link to the peer with that address record. Its addresses are vetted as a
+   * stranger's. Ignores a bad record.
+   */
   linkTo(record: Uint8Array): void {
     const checked = this.#addresses.checkContact(record);
     if (this.#discovers !== 'all' || !checked.ok || checked.contact.peer === this.#options.identity.id) return;
@@ -425,7 +436,7 @@ export class Peers {
     return known !== undefined && (known.isPal || known.hasAddedUs);
   }
 
-  /** Our user added or dropped a peer, or a peer did so with our user. */
+  /** Handles a change of the friend graph: the user added or dropped a peer, or a peer added or dropped the user. */
   palChanged(change: PalsEvent): void {
     const { type, peer } = change;
     if (type === 'meet') this.#addresses.befriended();
@@ -468,7 +479,8 @@ export class Peers {
     const meet = this.#options.config.direct ? this.#meet : undefined;
     return new HolePuncher({
       meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
-      // An offer comes only from a mutual pal, but this node may not know yet that the peer added it.
+      // Only mutual pals send hole-punching offers, but the check is only for a pal: this node may not know yet that
+      // the peer has added it.
       admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
       stun: () => stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
       acceptsMdnsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
@@ -527,8 +539,8 @@ export class Peers {
         this.#driver.dispatch({ type: 'Linked', peer, address, isCarried });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
-          // The pals agent has sent its hello by now, and watches must come after it. If the link was replaced
-          // meanwhile, the `onUp` of the new link does this.
+          // The pals agent has sent its hello by now, so the watches, which must follow it, can be sent. If the link
+          // was replaced meanwhile, the `onUp` of the new link sends them.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);
@@ -582,7 +594,8 @@ export class Peers {
       misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
       watched: (topic, subscriber, answer) => {
         subscriber.onEnd(() => this.#driver.dispatch({ type: 'Unused', peer: subscriber.peer }));
-        // Wait for the pals agent: an earlier gesture on the link may make the peer a mutual pal.
+        // Wait for the pals agent: an earlier poke on this link may make the peer a mutual pal, and so authorise the
+        // watch.
         host.after('pals', () => host.watched(topic(), subscriber, answer));
       },
       poked: (topic, src, mark, payload, answer) => host.poked(topic, src, mark, payload, answer),
@@ -609,7 +622,10 @@ export class Peers {
     else if (learnt.changed) this.#driver.dispatch({ type: 'AddressesChanged', peer: learnt.id });
   }
 
-  /** Answers a Find with the sought peer's address record, but only if both peers are mutual pals of this node. */
+  /**
+   * Answers a Find with the sought peer's address record, but only if the asker and the sought peer both are mutual
+   * pals of this node.
+   */
   #onFind(peer: PeerId, sought: PeerId): void {
     const isFriend = this.#connections.isMutual(peer) && this.#connections.isMutual(sought);
     const { record } = this.#addresses.contact(sought);

@@ -5,8 +5,8 @@ import { maxBy } from '../../base/util/largest-owner.ts';
  * Chooses the circuit to evict for a caller from `hostPrefix`: the newest of the address range with the most circuits,
  * if that range has more than the caller's would have. So one range cannot lock out the others.
  * @param calls oldest first
- * @param shortCalls a range's recent short-lived calls. They count too, or eight ranges that hang up and call again
- *   would take all slots
+ * @param shortCalls the number of an address range's recent short-lived circuits. They count too, or eight ranges that
+ *   keep closing and reopening circuits would take all slots
  */
 export function circuitToEvict<Call extends { readonly hostPrefix: string }>(
   calls: readonly Call[],

@@ -8,8 +8,8 @@ import type { Connection } from '../../transport/transport.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 
 /**
- * The overhead charged for each message (our choice: about the headers of a small packet). Otherwise empty messages
- * would be free.
+ * The overhead that the rate limit charges for each message, so that empty messages count too (our choice: about the
+ * headers of a small packet).
  */
 const MESSAGE_COST_BYTES = 64;
 /** The shortest throttling pause, so that a rate-limited circuit does not keep the relay busy. */
@@ -36,7 +36,7 @@ export class Circuit {
     this.#splice(callee, caller, back, out);
   }
 
-  /** Whether a message was forwarded since the previous call. */
+  /** Whether the circuit has forwarded a message since this method was last called, for the relay's idle timeout. */
   wasUsed(): boolean {
     const passed = this.#wasUsed;
     this.#wasUsed = false;

@@ -5,7 +5,7 @@
 import { assert } from '../../base/errors.ts';
 import type { Connection, ConnectionListener } from '../../transport/transport.ts';
 
-/** The byte with which a callee accepts a call, in answer to the caller's tag. */
+/** The byte with which a peer on a standby connection accepts a circuit, after the relay has announced a caller. */
 export const READY = 1;
 
 /** The remote host and relay host that the connection reports after the handover. */

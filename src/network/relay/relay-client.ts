@@ -12,7 +12,9 @@ import type { Connection, Listening, Transport } from '../../transport/transport
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
 import { HandoverConnection, READY } from './handover-connection.ts';
 
-/** Standby connections to hold open, so that a second caller need not wait for a new one. */
+/**
+ * The idle connections to hold open at the relay for callers: two, so that a second caller need not wait for a new one.
+ */
 const STANDBY_CONNECTIONS = 2;
 /** A standby connection is dead after this long without a keepalive. */
 const SILENCE_MS = 3 * KEEPALIVE_MS;
@@ -146,7 +148,7 @@ class RelayListener implements Listening {
     this.#lose();
   }
 
-  /** Opens a standby connection and presents the secret. Resolves with the relay's first keepalive. */
+  /** Opens a standby connection and presents the reservation secret. Resolves with the relay's first keepalive. */
   async #wait(): Promise<void> {
     this.#dialling += 1;
     const connection = await this.#inner
@@ -155,7 +157,7 @@ class RelayListener implements Listening {
     this.#waiting.add(connection);
     connection.send(this.#secret);
     const accepted = new Promise<void>((resolve, reject) => this.#listenTo(connection, resolve, reject));
-    // The listener may have closed during the dial.
+    // This `RelayListener` may have been closed during the dial, and then `close` has missed the new connection.
     if (this.#abort.signal.aborted) connection.terminate();
     await accepted;
   }
@@ -182,7 +184,9 @@ class RelayListener implements Listening {
     });
   }
 
-  /** Accepts a call: the standby connection becomes an inbound connection from the caller. */
+  /**
+   * Accepts a circuit that the relay announced: the standby connection becomes an inbound connection from the caller.
+   */
   #called(connection: Connection, handed: HandoverConnection, tag: Uint8Array): void {
     this.#waiting.delete(connection);
     this.#failures = 0;

@@ -7,7 +7,10 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Identity } from '../../transport/identity.ts';
 
 export const SECRET_BYTES = 16;
-/** Length of the tag by which a callee tells callers' address ranges apart. The tag does not reveal the address. */
+/**
+ * Length of the tag with which the relay announces a caller: a keyed hash of the caller's address range. The called
+ * peer can apply per-range limits to it without learning the address.
+ */
 export const TAG_BYTES = 8;
 /** The interval of keepalives on standby connections. Home NATs drop a silent connection after 30 s or more. */
 export const KEEPALIVE_MS = 20_000;
@@ -17,7 +20,7 @@ const encoder = new TextEncoder();
 
 /**
  * This node's reservation secret for one relay. It derives from the identity, so that the relay address survives a
- * restart. Each relay gets a different one, or a relay could take this node's calls at other relays.
+ * restart. Each relay gets a different one, or a relay could intercept this node's callers at other relays.
  */
 export function secretFor(relay: PeerId, identity: Identity): Uint8Array {
   return primitives()

@@ -19,23 +19,32 @@ import { StandbyConnection } from './standby-connection.ts';
 /** The peers for which this node acts as a circuit relay: the user's pals, anybody who asks, or nobody. */
 export type Carry = 'pals' | 'anybody' | false;
 
-/** Keepalive rounds after which a reservation without standby connections or calls expires: one minute. */
+/**
+ * The number of keepalive intervals after which a reservation without standby connections or circuits expires: one
+ * minute.
+ */
 const IDLE_ROUNDS = 3;
 /**
- * Keepalive rounds after which an idle call ends: three minutes. Peers ping each other after 15 s, and in hidden tabs
- * every two minutes.
+ * The number of keepalive intervals after which a circuit without traffic is closed: three minutes. Peers ping each
+ * other after 15 s of silence, but in hidden browser tabs only every two minutes.
  */
 const IDLE_CALL_ROUNDS = 9;
-/** The most standby connections of one callee (our choice: twice as many as the client opens). */
+/** The most standby connections of one peer with a reservation (our choice: twice as many as the client opens). */
 const MAX_WAITING = 4;
-/** The most standby connections that have not presented a secret yet. Each has `SECRET_TIMEOUT_MS` to do so. */
+/**
+ * The most standby connections that have not presented a reservation secret yet. Each has `SECRET_TIMEOUT_MS` to do so.
+ */
 const MAX_UNIDENTIFIED = 16;
 const SECRET_TIMEOUT_MS = 5_000;
 /**
- * How long a caller waits for a standby connection of the callee, and then for its answer. Diallers give up after 5 s.
+ * How long the relay waits for a standby connection of the called peer, and then again for that peer to accept the
+ * circuit. Diallers give up after 5 s.
  */
 const ANSWER_TIMEOUT_MS = 2_000;
-/** A call that ends within this time may never have been genuine. Twice the handshake timeout. */
+/**
+ * A circuit that ends within this time may never have completed a handshake, so it counts against the caller's address
+ * range. Twice the handshake timeout.
+ */
 const SHORT_CALL_MS = 10_000;
 
 interface Callee {
@@ -45,7 +54,7 @@ interface Callee {
   readonly waiting: StandbyConnection[];
   /** Callers that wait for the callee's next standby connection. */
   readonly callers: Caller[];
-  /** Whether the callee's last standby connection closed without a call, and no new one has come. */
+  /** Whether the callee seems offline: its last standby connection closed unused, and no new one has come. */
   isAway: boolean;
   idleRounds: number;
 }
@@ -59,7 +68,7 @@ interface Call {
   readonly callee: Callee;
   readonly hostPrefix: string;
   readonly sinceMs: number;
-  /** The standby connection on which the callee is being rung, or has answered. */
+  /** The standby connection on which the relay has announced this caller to the callee. */
   standby: StandbyConnection | undefined;
   joined: Circuit | undefined;
   idleRounds: number;
@@ -76,10 +85,13 @@ export class RelayServer {
   readonly #limits: NodeLimits;
   /** The reservations, by the reservation id in their relay address, `…/to/<id>`. */
   readonly #callees = new Map<string, Callee>();
-  /** All calls, oldest first, including those that the callee has not answered yet. */
+  /** All circuits, oldest first, including those that the callee has not accepted yet. */
   readonly #calls = new Set<Call>();
   readonly #unidentified = new Set<Unidentified>();
-  /** Short-lived and refused calls by address range, for the current keepalive round and the one before. */
+  /**
+   * Counts of short-lived and refused circuits by the caller's address range, for the current keepalive interval and
+   * the one before. Ranges with high counts get lower priority.
+   */
   #shortCalls = [new Tally(), new Tally()] as const;
   readonly #salt = primitives().randomBytes(16);
   #cancelRound: (() => void) | undefined;
@@ -106,7 +118,7 @@ export class RelayServer {
     return undefined;
   }
 
-  /** Cancels a peer's reservation, and ends its calls. */
+  /** Cancels a peer's reservation, and ends the circuits to it. */
   forget(peer: PeerId): void {
     for (const [name, callee] of this.#callees) {
       if (callee.peer !== peer) continue;
@@ -125,7 +137,7 @@ export class RelayServer {
     else void this.#call(name, visitor);
   }
 
-  /** Ends all calls, and refuses all reservations and dials from now on. */
+  /** Ends all circuits, and refuses all reservations and dials from now on. */
   close(): void {
     this.#closed = true;
     this.#cancelRound?.();
@@ -180,7 +192,7 @@ export class RelayServer {
   #addStandby(callee: Callee, standby: StandbyConnection): void {
     standby.sendKeepalive();
     callee.isAway = false;
-    // Of the waiting callers, the one whose address range made the fewest short calls goes first.
+    // Of the waiting callers, the one whose address range had the fewest short-lived or refused circuits goes first.
     const [caller] = [...callee.callers].sort(
       (a, b) => this.#countShortCalls(a.hostPrefix) - this.#countShortCalls(b.hostPrefix),
     );
@@ -206,12 +218,12 @@ export class RelayServer {
       idleRounds: 0,
     };
     this.#calls.add(call);
-    // A page is admitted early, because its browser opens no other connection to this host while the dial is pending.
-    // If the callee does not answer, the connection just closes.
+    // A web page's dial is admitted before the callee answers, because its browser opens no other connection to this
+    // host while the dial is pending. If the callee does not answer, the connection just closes.
     const mayAnswer = callee.waiting.length > 0 || !callee.isAway;
     const early = visitor.isPage === true && mayAnswer ? visitor.admit() : undefined;
     const standby = await this.#ringCallee(call);
-    // Meanwhile the call may have been evicted, and the caller may have gone.
+    // While the relay waited for the callee, the circuit may have been evicted, or the caller may have disconnected.
     const caller = standby !== undefined && this.#calls.has(call) ? (early ?? visitor.admit()) : undefined;
     if (standby !== undefined && caller !== undefined) {
       call.joined = new Circuit(caller, standby.connection, this.#clock, this.#limits, () => this.#ended(call));
@@ -241,7 +253,7 @@ export class RelayServer {
   }
 
   #ended(call: Call): void {
-    // The clock may have been set back meanwhile.
+    // `Math.abs`, because the wall clock may have been set back since the circuit began.
     const tookMs = Math.abs(this.#clock.now() - call.sinceMs);
     if (this.#calls.delete(call) && tookMs < SHORT_CALL_MS) this.#shortCalls[0].add(call.hostPrefix);
   }
@@ -255,7 +267,8 @@ export class RelayServer {
     const { callee, hostPrefix } = call;
     const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
     for (let tries = 0; tries < 2; tries += 1) {
-      // Callers do not wait for an absent callee: all would reach it on its return, when it has already dialled them.
+      // Callers do not wait for a callee that is offline. They would all reach it on its return, when it has already
+      // dialled them itself.
       const standby = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
       if (standby === undefined || !this.#calls.has(call)) return standby;
       call.standby = standby;
@@ -289,7 +302,7 @@ export class RelayServer {
     });
   }
 
-  /** One keepalive round: sends keepalives on standby connections, and ends idle calls and reservations. */
+  /** One keepalive round: sends keepalives on standby connections, and ends idle circuits and reservations. */
   #round(): void {
     this.#shortCalls = [new Tally(), this.#shortCalls[0]];
     for (const call of this.#calls) {

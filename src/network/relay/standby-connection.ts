@@ -1,6 +1,7 @@
 /**
- * The relay's side of a standby connection, on which a callee waits for a call. The callee first presents its
- * reservation secret, then answers a ring, and then the connection becomes one end of a circuit. I/O adapter.
+ * The relay's side of a standby connection, on which a peer with a reservation (the callee) waits for a caller. The
+ * callee first presents its reservation secret. Later it accepts a caller that the relay announces, and the connection
+ * becomes one end of a circuit. I/O adapter.
  */
 import type { Connection } from '../../transport/transport.ts';
 import { HandoverConnection, READY } from './handover-connection.ts';
@@ -8,9 +9,9 @@ import { HandoverConnection, READY } from './handover-connection.ts';
 const KEEPALIVE = new Uint8Array(0);
 
 export interface StandbyPort {
-  /** The callee presented its secret. @returns whether the connection may stay */
+  /** The callee presented its reservation secret. @returns whether the connection may stay */
   identified(secret: Uint8Array): boolean;
-  /** The connection closed before it took a call. */
+  /** Called if the standby connection closes before it has become part of a circuit. */
   gone(): void;
 }
 
@@ -36,7 +37,10 @@ export class StandbyConnection {
     this.connection.send(KEEPALIVE);
   }
 
-  /** Announces a caller by its tag. If `onAnswer` gets `true`, the connection is ready for the circuit. */
+  /**
+   * Announces a caller to the callee, by a tag that stands for the caller's address range. If `onAnswer` gets `true`,
+   * the connection is ready for the circuit.
+   */
   ring(tag: Uint8Array, onAnswer: (isReady: boolean) => void): void {
     this.#onAnswer = onAnswer;
     this.connection.send(tag);

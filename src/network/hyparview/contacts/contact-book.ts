@@ -1,7 +1,8 @@
 /**
- * A topic's address book (test/rules.md#address-book): known members beyond the views, retained even when a dial fails.
- * A full book admits only a former neighbour, which replaces an entry known only from other peers. So attackers cannot
- * push out proven peers, and the other half of a partitioned topic stays in the book. Sans-I/O.
+ * A topic's address book (test/rules.md#address-book): known members beyond HyParView's active and passive views,
+ * retained even when a dial fails. A full book admits only a former neighbour, which replaces an entry known only from
+ * other peers. So attackers cannot push out proven peers, and the other half of a partitioned topic stays in the book.
+ * Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -11,7 +12,7 @@ const MAX_ENTRIES = 64;
 
 export class ContactBook {
   readonly #max: number;
-  /** Former neighbours first, then peers known only from others. */
+  /** The known members of the topic: former neighbours first, then peers that other members have only named. */
   readonly #entries: OverlayContact[] = [];
   #worked = 0;
 

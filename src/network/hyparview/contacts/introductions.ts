@@ -1,14 +1,17 @@
 /**
- * The introducer's side of rendezvous: decides which seekers of topic members learn of each other. Seekers do not
- * reveal their topics, so they have to probe each other. Each learns of the seekers before it, and one that cannot be
- * dialled also learns of those after it. Sans-I/O.
+ * The introducer's side of rendezvous, which helps peers to find members of their topics. A seeker is a linked peer
+ * that has asked for introductions with a Seek. Seekers do not reveal their topics, so they have to probe each other.
+ * Each is told of the earlier seekers, and one that cannot be dialled is also told of the later ones. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_CONTACTS } from '../config.ts';
 
 /** The interval between two introductions to one peer, each of up to 8 others (our choice). */
 export const INTRODUCE_MS = 2_000;
-/** The interval between two probes of introduced strangers, which matches the rate of one introducer. */
+/**
+ * The interval between two attempts to join through peers that a rendezvous node introduced. It matches the rate at
+ * which one such node introduces them.
+ */
 export const PROBE_STRANGER_MS = 250;
 
 interface Seeker {
@@ -27,7 +30,10 @@ export interface Introduction {
   readonly about: readonly PeerId[];
 }
 
-/** The current seekers. Only linked peers may seek, which bounds their number. */
+/**
+ * The peers that have asked this node for introductions (seekers). Only linked peers may ask, which bounds their
+ * number.
+ */
 export class Introductions {
   /** Seekers, in the order of their sequence numbers. */
   readonly #seekers = new Map<PeerId, Seeker>();

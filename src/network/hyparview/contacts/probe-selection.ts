@@ -12,9 +12,14 @@ import { ENOUGH_NEIGHBORS } from '../protocol/neighbor-search.ts';
 
 const PROBE_INTERVAL_MS = 60_000;
 const PROBE_SPREAD_PERCENT = 50;
-/** Probes that are rarely useful happen one time in this many (our choice). */
+/**
+ * A probe that is unlikely to help, as when this node has enough neighbours, is sent one time in this many (our
+ * choice).
+ */
 export const RARE_PROBE_ODDS = 8;
-/** A book with more entries than this is probed with a probability of 10 / entries. */
+/**
+ * A topic's address book of up to this size is probed in every round, and a larger one with probability 10 / entries.
+ */
 const ALWAYS_PROBE_ENTRIES = 10;
 
 /** Time until the next {@link pickProbe}: 30,000 to 90,000 ms. */
@@ -36,15 +41,16 @@ export function pickProbe(
 }
 
 /**
- * Whether to probe an introduced peer, which need not be in the topic. With enough neighbours only occasionally, in
- * case the topic is partitioned; this includes known members, which can replace neighbours that forward nothing. With
- * too few neighbours always, even after a member was found, so that the introducer cannot tell which stranger it was.
+ * Whether to probe a peer that a rendezvous node introduced, and that need not be in the topic. A node with enough
+ * neighbours probes only occasionally, in case the topic is partitioned; this includes known members, which can replace
+ * neighbours that forward nothing. A node with too few always probes, even after it has found a member, so that the
+ * introducer cannot tell which of the introduced peers was the member.
  */
 export function shouldProbeStranger(neighbors: number, random: Random): boolean {
   return neighbors < ENOUGH_NEIGHBORS || random.below(RARE_PROBE_ODDS) === 0;
 }
 
-/** Random entries for a `JoinRequested`. */
+/** Picks up to 8 random entries of a topic's address book, as the contacts through which to join the overlay. */
 export function pickJoins(book: readonly OverlayContact[], random: Random): OverlayContact[] {
   return sample(book, MAX_CONTACTS, random);
 }

@@ -45,8 +45,8 @@ export class JoinProtocol {
   onJoin(from: PeerId, { generation, leaf, record }: Join): void {
     const { active } = this.#views;
     const contact = { peer: from, record };
-    // Requests that cross count as accepted (test/rules.md#h17), and both sides take the larger generation. If we sent
-    // a Join, its JoinReply still brings contacts.
+    // If both peers have sent each other a request at once, both requests count as accepted (test/rules.md#h17), and
+    // both sides take the larger generation. If we sent a Join, its JoinReply still brings contacts.
     const crossing = this.#search.requests.get(from);
     const accepted = this.#views.mayAdmit(from, leaf) && (leaf || crossing !== undefined || this.#hasRoom(from));
     if (accepted) {
@@ -59,10 +59,11 @@ export class JoinProtocol {
       accepted,
       contacts: accepted ? this.#views.replyFor(from, MAX_CONTACTS) : this.#views.hostsFor(from),
     });
-    // No ForwardJoins for a leaf, which must not be dialled, or in a small topic, where the reply names enough members.
-    // There the newcomer finds neighbours itself.
+    // No ForwardJoin walks start for a leaf, which cannot be dialled. Nor do they in a small topic, where the JoinReply
+    // names enough members for the newcomer to find neighbours itself.
     if (!accepted || leaf || this.#views.isSmall) return;
-    // As many walks as in the paper, but through old links (test/rules.md#anchors).
+    // One ForwardJoin walk starts for each other neighbour, as in the HyParView paper. But the walks prefer long-lived
+    // links, which an attacker is unlikely to hold (test/rules.md#anchors).
     for (const { contact: neighbor } of active.members) {
       if (neighbor.peer === from) continue;
       const next = active.nextHop(from, from, this.#step.nowMs) as NeighborLink;
@@ -93,9 +94,9 @@ export class JoinProtocol {
   }
 
   /**
-   * Handles HyParView's ForwardJoin, a random walk. With PRWL hops left, the newcomer enters our passive view; where
-   * the walk ends, it gets a neighbour. The paper adds that neighbour at once; we ask the newcomer first
-   * (test/rules.md#h3). For the end of the walk see test/rules.md#h1 and test/rules.md#h2.
+   * Handles HyParView's ForwardJoin, a random walk. With `passiveWalkHops` (PRWL) hops left, the newcomer enters our
+   * passive view; where the walk ends, it gets a neighbour. The paper adds that neighbour at once; we ask the newcomer
+   * first (test/rules.md#h3). For the end of the walk see test/rules.md#h1 and test/rules.md#h2.
    */
   onForwardJoin(from: PeerId, { joiner, ttlHops }: ForwardJoin): void {
     const { active } = this.#views;

@@ -15,7 +15,9 @@ export class NeighborProtocol {
   readonly #step: StepContext;
   readonly #views: PartialViews;
   readonly #search: NeighborSearch;
-  /** The most recently refused peer, which is offered to the next one that is refused. */
+  /**
+   * The latest peer whose Neighbor request was refused. The next refused peer is told of it, so that the two can link.
+   */
   #lastRefused: { readonly contact: OverlayContact; readonly atMs: number } | undefined;
 
   constructor(config: OverlayConfig, step: StepContext, views: PartialViews, search: NeighborSearch) {
@@ -35,8 +37,8 @@ export class NeighborProtocol {
     const contact = { peer: from, record };
     const crossing = this.#search.requests.get(from);
     if (crossing !== undefined) {
-      // Requests that cross count as accepted without a reply, and both sides take the larger generation. If we sent a
-      // Join, its JoinReply still brings contacts.
+      // If both peers have sent each other a request at once, both requests count as accepted without a reply, and both
+      // sides take the larger generation. If we sent a Join, its JoinReply still brings contacts.
       if (crossing.purpose !== 'join') this.#search.requests.take(from);
       return this.#onGranted(crossing, Math.max(crossing.generation, generation), null);
     }
@@ -50,7 +52,8 @@ export class NeighborProtocol {
         offer: leaf || this.#views.isDismissed(from) ? null : this.#pairUp(contact),
       });
     const displaced = this.#search.link(contact, leaf, generation, priority === 'probe');
-    // Only a probe displaces a neighbour at both ends.
+    // Accepting a `probe` may displace a neighbour at each end, so the reply names the one displaced here, and the two
+    // displaced peers can link to each other.
     return this.#step.send(from, {
       type: 'NeighborReply',
       generation,
@@ -110,7 +113,8 @@ export class NeighborProtocol {
     offer: OverlayContact | null,
   ): void {
     if (priority === 'low' && this.#views.active.isFull && !this.#views.isNeighbor(contact.peer)) {
-      // The slot was filled meanwhile. Displacing a neighbour would only move the gap to that neighbour.
+      // The free slot of the active view was filled while the request was pending, so the new link is declined.
+      // Displacing a neighbour would only move the vacancy to that neighbour.
       this.#views.denyLink(contact.peer, generation);
       this.#views.release(contact.peer);
       this.#views.integrate([contact]);
@@ -119,7 +123,10 @@ export class NeighborProtocol {
     this.#search.link(contact, false, generation, purpose === 'probe', offer);
   }
 
-  /** Pairs up refused peers: returns the one refused before `contact`, if recent (test/rules.md#offers). */
+  /**
+   * Pairs up peers whose Neighbor requests were refused, since each has a free slot (test/rules.md#offers). Returns the
+   * peer refused recently before `contact`, or else remembers `contact` for the next one.
+   */
   #pairUp(contact: OverlayContact): OverlayContact | null {
     const before = this.#lastRefused;
     if (

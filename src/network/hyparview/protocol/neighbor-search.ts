@@ -106,13 +106,15 @@ export class NeighborSearch {
   /** A peer accepted our Join. */
   joined(): void {
     this.#joinQueue = [];
-    // ForwardJoins find neighbours only in a large topic, and never for a leaf.
+    // ForwardJoin walks bring further neighbours only in a large topic, and never to a leaf. Otherwise this node must
+    // ask.
     if (this.#views.role === 'leaf' || this.#views.isSmall) this.fill();
     else this.setRepair();
   }
 
   /**
-   * Asks one candidate for each free slot. @param few with fewer neighbours than this, one request has high priority
+   * Sends a Neighbor request to one peer of the passive view for each free slot of the active view.
+   * @param few with fewer neighbours than this, one request has high priority
    */
   fill(few = 1): void {
     for (let open = this.#freeSlots(); open > 0; open -= 1) {
@@ -123,8 +125,8 @@ export class NeighborSearch {
   }
 
   /**
-   * Like {@link fill}, but asks the offered peer first, unless it has refused lately: two full nodes could name each
-   * other forever.
+   * Like {@link fill}, but first asks `offer`, a peer that the last reply suggested, unless that peer has refused
+   * lately: two full nodes could name each other forever.
    */
   fillWith(offer: OverlayContact | null): void {
     if (offer !== null && this.#freeSlots() > 0 && !this.#avoided.has(offer.peer) && this.mayAsk(offer))
@@ -141,7 +143,7 @@ export class NeighborSearch {
     else this.fillWith(offer);
   }
 
-  /** Does not ask this peer until the next `repair` or `shuffle` timer. */
+  /** Excludes a peer from this node's Neighbor requests until the next `repair` or `shuffle` timer. */
   avoid(peer: PeerId): void {
     keepNewest(this.#avoided, this.#config.passiveViewSize + MAX_CONTACTS - 1);
     this.#avoided.add(peer);
@@ -154,7 +156,7 @@ export class NeighborSearch {
   setRepair(): void {
     if (this.#repairSet) return;
     this.#repairSet = true;
-    // Three neighbours are enough, unless they forward nothing. So the search continues, but slowly.
+    // With three neighbours a small topic is connected, unless they forward nothing. So the search goes on, but slowly.
     const delayMs = this.#hasEnoughNeighbors ? this.#config.repairMaxMs : this.#repairDelayMs;
     this.#setTimer('repair', jittered(delayMs, REPAIR_JITTER_PERCENT, this.#random));
     this.#repairDelayMs = backoff(this.#repairDelayMs, 1, this.#config.repairMaxMs);
@@ -168,7 +170,10 @@ export class NeighborSearch {
     if (!this.#views.active.isFull) this.setRepair();
   }
 
-  /** Whether the search can slow down. In a small topic nearly all views are full, and a peer with a free slot asks. */
+  /**
+   * Whether the search for neighbours can slow down. In a small topic nearly all active views are full, so requests
+   * mostly fail, and a peer that gets a free slot will ask by itself.
+   */
   get #hasEnoughNeighbors(): boolean {
     const { isSmall, active } = this.#views;
     return isSmall && active.members.length >= ENOUGH_NEIGHBORS;
@@ -223,8 +228,8 @@ export class NeighborSearch {
 
   #nextCandidate(): OverlayContact | undefined {
     if (this.requests.isFull) return undefined;
-    // No full `mayAsk`: the passive view contains neither ourselves nor neighbours. The check took 17 % of a simulation
-    // of 100,000 nodes.
+    // This is cheaper than `mayAsk`, which took 17 % of a simulation of 100,000 nodes. It suffices because the passive
+    // view contains neither this node nor its neighbours.
     const isOpen = ({ peer }: OverlayContact): boolean => !this.#avoided.has(peer) && !this.requests.has(peer);
     return pick(this.#views.passive.contacts.filter(isOpen), this.#random);
   }

@@ -35,8 +35,8 @@ export class ShuffleProtocol {
   }
 
   /**
-   * Sends HyParView's exchange list to a random neighbour: this node (test/rules.md#h8), ka neighbours, and kp members
-   * of the passive view.
+   * Sends HyParView's exchange list to a random neighbour: this node (test/rules.md#h8), `shuffleActive` neighbours,
+   * and `shufflePassive` members of the passive view.
    */
   start(): void {
     const { role, me, active } = this.#views;
@@ -51,7 +51,7 @@ export class ShuffleProtocol {
     const to = link.contact.peer;
     this.#nonce = this.#nonce === MAX_NONCE ? PARTING_NONCE + 1 : this.#nonce + 1;
     this.#ours = { nonce: this.#nonce, to, sent };
-    // A leaf leaves itself out, because others must not try to dial it.
+    // A node in the `leaf` role omits its own contact, because others must not try to dial it.
     const contacts = role === 'leaf' ? sent : [me, ...sent];
     this.#step.send(to, {
       type: 'Shuffle',
@@ -71,7 +71,7 @@ export class ShuffleProtocol {
   onShuffle(from: PeerId, shuffle: Shuffle): void {
     const link = this.#views.active.get(from);
     if (link === undefined || link.generation !== shuffle.generation) {
-      // The sender counts on a link that we do not have.
+      // The sender believes in a neighbour link that this node does not have, so a Disconnect corrects its view.
       this.#views.denyLink(from, shuffle.generation);
       return this.#step.ignore(from, 'Shuffle', link === undefined ? 'not-a-neighbor' : 'stale-generation');
     }
@@ -116,8 +116,8 @@ export class ShuffleProtocol {
   }
 
   /**
-   * Answers a Shuffle, at most one per neighbour and half interval. With more, a neighbour could fill the passive view
-   * with peers of its choice.
+   * Answers a Shuffle, at most one per neighbour in half a shuffle interval. With more, a neighbour could fill the
+   * passive view with peers of its choice.
    */
   #answer(link: NeighborLink, { origin, nonce, contacts }: Shuffle): void {
     const { peer } = link.contact;

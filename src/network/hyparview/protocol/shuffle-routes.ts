@@ -36,7 +36,9 @@ export class ShuffleRoutes {
     this.#walks.push({ origin, nonce, previous, next, sinceMs: nowMs });
   }
 
-  /** Returns where the reply that `from` sent goes next, and forgets the walk. */
+  /**
+   * Looks up the previous hop of a Shuffle, to which the reply from `from` must be forwarded, and forgets the route.
+   */
   take(origin: PeerId, nonce: number, from: PeerId, nowMs: number): PeerId | undefined {
     this.#expire(nowMs);
     const at = this.#walks.findIndex((walk) => walk.nonce === nonce && walk.origin === origin && walk.next === from);

@@ -1,6 +1,7 @@
 /**
- * HyParView's active view: this node's neighbours. Leaves are held separately and do not count towards its size. The
- * oldest links are anchors, which cannot be displaced (test/rules.md#anchors). Sans-I/O.
+ * HyParView's active view: this node's neighbours. Leaves (peers that cannot be dialled, or only receive or only send)
+ * are held separately and do not count towards its size. The oldest links are anchors, which cannot be displaced
+ * (test/rules.md#anchors). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -19,7 +20,10 @@ export interface NeighborLink {
   /** Shuffles forwarded for the neighbour since `walksSinceMs`. */
   walks: number;
   walksSinceMs: number;
-  /** Whether the neighbour has sent the contacts that precede a Disconnect. */
+  /**
+   * Whether the neighbour has sent its parting ShuffleReply, which precedes a Disconnect. Only one is accepted per
+   * link.
+   */
   sentParting: boolean;
 }
 
@@ -86,10 +90,10 @@ export class ActiveView {
   }
 
   /**
-   * The next hop of a random walk: a random neighbour other than the two given, through an old link if possible.
-   * HyParView takes any link. But walks would end at newcomers, which have no other links yet, and cluster those that
-   * joined through the same contact. In a flood of Joins the attacker holds the young links, and would catch honest
-   * newcomers (measured: 91 to 98 % of them got in; with old links, all).
+   * The next hop of a random walk: a random neighbour other than the two given, through a long-lived link if possible.
+   * HyParView takes any link, but then walks end at newcomers, which have no other links yet, and cluster those that
+   * joined through the same contact. Also, an attacker that floods Joins holds the young links, and would capture the
+   * walks of other newcomers (measured: 91 to 98 % of them reached the overlay; with long-lived links, all did).
    */
   nextHop(except: PeerId, orExcept: PeerId, nowMs: number): NeighborLink | undefined {
     const others = this.#members.filter(({ contact: { peer } }) => peer !== except && peer !== orExcept);
@@ -101,8 +105,8 @@ export class ActiveView {
   }
 
   /**
-   * The neighbour to displace, never an anchor: a random one (in HyParView, any neighbour), or for a probe the
-   * youngest.
+   * The neighbour to drop when a full active view must make room: a random one, or for a probe the youngest. Unlike in
+   * HyParView, the oldest links (anchors) are exempt.
    */
   evictionCandidate(which: 'any' | 'youngest', nowMs: number): NeighborLink | undefined {
     const guests = this.#members.slice(this.#anchors(nowMs));

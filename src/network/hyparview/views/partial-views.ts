@@ -39,7 +39,7 @@ export class PartialViews {
     this.passive = new PassiveView(config.passiveViewSize, random);
   }
 
-  /** Whether the passive view has room, in which case this node may know all members. */
+  /** Whether the topic counts as small: the passive view has room, so this node may know all members. */
   get isSmall(): boolean {
     return this.passive.contacts.length < this.#config.passiveViewSize;
   }
@@ -61,7 +61,8 @@ export class PartialViews {
   }
 
   /**
-   * Whether a peer that asks may become a neighbour, apart from the size of the active view. A leaf admits no peers.
+   * Whether a peer that asks may become a neighbour, apart from the size of the active view. A node in the `leaf` role
+   * admits none.
    */
   mayAdmit(peer: PeerId, leaf: boolean): boolean {
     if (this.isDismissed(peer)) return false;
@@ -132,12 +133,12 @@ export class PartialViews {
     return this.#dismissed.size > 0 && (this.#dismissed.get(peer) ?? 0) > this.#step.nowMs;
   }
 
-  /** Tells a peer that we have no link of that generation. */
+  /** Sends a Disconnect for a neighbour link that the peer believes in and this node does not have. */
   denyLink(peer: PeerId, generation: Generation): void {
     this.#step.send(peer, { type: 'Disconnect', generation, alive: true, offer: null });
   }
 
-  /** Closes the link, unless the peer is a neighbour. */
+  /** Tells the caller that this topic no longer needs the link to the peer, unless the peer is a neighbour. */
   release(peer: PeerId): void {
     if (!this.isNeighbor(peer)) this.#step.perform({ type: 'Close', peer });
   }
@@ -155,7 +156,7 @@ export class PartialViews {
 
   /**
    * Adds contacts to the passive view. Returns those that are neither ourselves nor neighbours.
-   * @param sent the contacts we sent in exchange, which make room first (test/rules.md#h9)
+   * @param sent the contacts we sent in exchange, which are evicted first (test/rules.md#h9)
    */
   integrate(contacts: readonly OverlayContact[], sent: readonly OverlayContact[] = []): OverlayContact[] {
     const strangers = contacts

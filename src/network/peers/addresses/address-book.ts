@@ -16,7 +16,7 @@ import { MAX_RECORD_LIFE_MS } from './address-record.ts';
 import type { AddressRecord, ReadRecord, RecordReason } from './address-record.ts';
 import { AddressRecordCache } from './record-cache.ts';
 
-/** The most addresses that worked to remember for one peer (our choice). */
+/** The most addresses to remember for one peer at which a dial has succeeded (our choice). */
 export const MAX_WORKED = 8;
 /** The most topics to remember; the least recently joined goes first (our choice: our benchmarks use 200). */
 const MAX_TOPICS = 256;
@@ -36,7 +36,7 @@ export interface AddressBookOptions {
   readonly maxTopicRecords: number;
   /** Whether the user added this peer. A peer that merely added the user does not count, since anybody can. */
   isPal(peer: PeerId): boolean;
-  /** Whether we dial this address if a stranger tells us about it. */
+  /** Whether this node may dial the address when it comes from a peer that is no pal. The dial guard decides. */
   allows(address: string): boolean;
 }
 
@@ -152,7 +152,8 @@ export class AddressBook {
     const { id } = record;
     if (id === this.#options.self) return { ok: false, reason: 'ourselves' };
     const before = this.#entries.get(id) ?? BLANK;
-    // The stored sequence number counts even after expiry: an older record that lasts longer must not replace it.
+    // The stored record's sequence number is compared even after that record has expired: an older record that lasts
+    // longer must not replace it.
     const known = before.record?.read?.seq ?? -1;
     if (from === id ? known === record.seq : known >= record.seq) return { ok: true, id, changed: false };
     const kept = { bytes: bytes.slice(), untilMs: record.expiresMs, read: record };
@@ -218,7 +219,10 @@ export class AddressBook {
     return book;
   }
 
-  /** A saved record is verified on first use: most belong to peers whom this run never dials. */
+  /**
+   * Wraps an address record from disk so that its signature is verified on first use: most records belong to peers that
+   * this run never dials.
+   */
   #unread(bytes: Uint8Array, untilMs: number, nowMs: number): KnownRecord {
     let result: ReadRecord | undefined;
     const verified = (): ReadRecord => (result ??= this.read(bytes, nowMs));
@@ -233,9 +237,9 @@ export class AddressBook {
   }
 
   /**
-   * Evicts strangers beyond the bound: first those with nothing left to dial, then those never reached, then those
-   * reached longest ago. Among those never reached, the oldest record from the sender of the most records goes first,
-   * so that one sender cannot push out the records of others.
+   * Evicts the entries of peers that are no pals, beyond `maxRecords`: first those with nothing left to dial, then
+   * those never reached, then those reached longest ago. Among those never reached, the oldest record from the sender
+   * of the most records goes first, so that one sender cannot push out the records of others.
    */
   #trim(nowMs: number): void {
     const strangers = [...this.#entries].filter(([peer]) => !this.#options.isPal(peer));

@@ -15,7 +15,7 @@ import { MAX_RECORD_ADDRESSES, MAX_RECORD_BYTES, RECORD_LIFE_MS, makeAddressReco
 import type { AddressRecord, RecordReason } from './address-record.ts';
 
 export const BOOK_KEY = 'address-book';
-/** The store key of the sequence number of this node's latest record. */
+/** The key, in the node's database, of the sequence number of this node's latest address record. */
 const SEQ_KEY = 'address-seq';
 /** The delay that batches writes of the address book (our choice: lost changes are learned again on connect). */
 const WRITE_DELAY_MS = 1_000;
@@ -25,7 +25,9 @@ const WRITE_DELAY_MS = 1_000;
  */
 const TOPICS_WRITE_DELAY_MS = 10_000;
 
-/** The space for addresses in a record. The rest is for 64 bytes of signature, the key and field headers. */
+/**
+ * The most bytes of addresses in an address record. The rest is for the signature, the public key and field headers.
+ */
 const MAX_ADDRESSES_BYTES = MAX_RECORD_BYTES - 192;
 
 export type CheckedContact =
@@ -39,9 +41,9 @@ export interface AddressManagerOptions {
   readonly maxRecords: number;
   readonly maxTopicRecords: number;
   isPal(peer: PeerId): boolean;
-  /** Whether we dial this address if a stranger tells us about it. */
+  /** Whether this node may dial the address when it comes from a peer that is no pal. The dial guard decides. */
   allows(address: string): boolean;
-  /** This node has signed a new record, which all linked peers must get. */
+  /** This node has signed a new address record, which all linked peers must get. */
   renewed(record: Uint8Array): void;
 }
 
@@ -64,12 +66,13 @@ export class AddressManager {
   }
 
   /**
-   * Reads the book from disk. If it is damaged, we report that and start with an empty one, which fills again as peers
-   * connect.
+   * Reads the address book from disk. If it is damaged, we report that and start with an empty one, which fills again
+   * as peers connect.
    */
   async load(damaged: (error: HearsayError) => void): Promise<void> {
     const { store, identity, clock } = this.#options;
-    // The highest sequence number wins, and the clock may have been ahead when the last one was issued.
+    // Peers keep the address record with the highest sequence number. Numbers come from the clock, which may have been
+    // ahead in an earlier run, so numbering continues from the saved one.
     this.#lastSeq = Math.max(this.#lastSeq, Number(new TextDecoder().decode(await store.readMeta(SEQ_KEY))) || 0);
     const bytes = await store.readMeta(BOOK_KEY);
     try {
@@ -86,7 +89,7 @@ export class AddressManager {
     return this.#own;
   }
 
-  /** Our signed record. */
+  /** This node's current signed address record. */
   get record(): Uint8Array {
     return this.#record;
   }
@@ -105,7 +108,10 @@ export class AddressManager {
     this.#renew();
   }
 
-  /** Renews the record after sleep or a clock change, if peers might take it for expired or too far ahead. */
+  /**
+   * Renews this node's address record after sleep or a clock change, if peers might take it for expired or too far
+   * ahead.
+   */
   woke(): void {
     const leftMs = this.#expiresMs - this.#options.clock.now();
     if (leftMs < RECORD_LIFE_MS / 2 || leftMs > RECORD_LIFE_MS) this.#renew();
@@ -116,7 +122,10 @@ export class AddressManager {
     return this.#book.addressesOf(peer, this.#options.clock.now());
   }
 
-  /** Where to dial a contact, best first, even if the book has no room for it. */
+  /**
+   * Where to dial a member of an overlay, best first. Also uses the address record in the contact itself, because the
+   * address book may have had no room for it.
+   */
   ofContact({ peer, record }: OverlayContact): readonly string[] {
     const { clock, allows } = this.#options;
     const read = record === undefined ? undefined : this.#book.read(record, clock.now());
@@ -125,18 +134,21 @@ export class AddressManager {
     return [...new Set([...this.of(peer), ...told])];
   }
 
-  /** A peer with its newest record, if we have one. */
+  /** The peer as an overlay contact, with its newest unexpired address record if the address book has one. */
   contact(peer: PeerId): OverlayContact {
     return { peer, record: this.#book.recordOf(peer, this.#options.clock.now()) };
   }
 
-  /** Reads the record of a topic's member, and refuses those that we could not dial. Never throws. */
+  /**
+   * Verifies the address record of a topic's member, and refuses it if this node could not dial that member. Never
+   * throws.
+   */
   checkContact(record: Uint8Array): CheckedContact {
     const { clock, identity, isPal, allows } = this.#options;
     const read = this.#book.read(record, clock.now());
     if (!read.ok) return read;
     const { id, dialable, addresses } = read.record;
-    // We accept our own record, because the overlay core leaves us out itself.
+    // This node's own address record passes the check below, because the HyParView core filters it out itself.
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
     const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };
@@ -176,7 +188,10 @@ export class AddressManager {
     return atMs === 0 ? undefined : this.#options.clock.now() - atMs;
   }
 
-  /** Stores a record, as `AddressBook.learn` does, and schedules a write. @param from the peer that sent it */
+  /**
+   * Stores an address record, as `AddressBook.learn` does, and schedules a write of the address book.
+   * @param from the peer that sent the record
+   */
   learn(record: Uint8Array, from?: PeerId): LearnResult {
     const isFirst = from !== undefined && this.#options.isPal(from) && this.of(from).length === 0;
     const learnt = this.#book.learn(record, this.#options.clock.now(), from);
@@ -185,7 +200,10 @@ export class AddressManager {
     return learnt;
   }
 
-  /** Flushes pending changes after the user added a pal, which may never send its address again. */
+  /**
+   * Writes pending changes of the address book at once, after the user added a pal, which may never send its address
+   * again.
+   */
   befriended(): void {
     if (this.#cancelWrite !== undefined) this.#write();
   }
@@ -195,7 +213,7 @@ export class AddressManager {
     if (this.#cancelWrite !== undefined || this.#cancelTopicsWrite !== undefined) this.#write();
   }
 
-  /** Signs a new record, and schedules the next at half its lifetime, so that no peer holds an expired one. */
+  /** Signs a new address record, and schedules the next at half its lifetime, so that no peer holds an expired one. */
   #renew(): void {
     this.#record = this.#sign();
     this.#options.store.writeMeta(SEQ_KEY, new TextEncoder().encode(String(this.#lastSeq)));

@@ -84,7 +84,7 @@ export function makeAddressRecord(identity: Identity, given: Omit<AddressRecord,
   });
 }
 
-/** Reads and checks a record. Never throws. */
+/** Parses an address record, and checks its size, expiry and signature. Never throws. */
 export function readAddressRecord(bytes: Uint8Array, nowMs: number): ReadRecord {
   if (bytes.length > MAX_RECORD_BYTES) return no('too-large');
   const stated = bytes.subarray(STATED_AT);

@@ -67,14 +67,16 @@ export class DirectAddresses {
         listening[place] = now;
         this.refresh();
       };
-      // Pals may dial this address at once and ask for a reservation, so it is recorded before the next one opens.
+      // Pals may dial this address at once and ask for a reservation, so it is recorded before the next listener opens.
       listening.push(
         await (listen.length === 1 ? listenAt(links, store, address, moved) : links.listen(address, moved)),
       );
     }
   }
 
-  /** Call this once the first addresses are announced. Starts port mapping and the reporting of changes. */
+  /**
+   * Starts port mapping and the reporting of address changes. Call it once the node has announced its first addresses.
+   */
   settle(): void {
     this.#isSettled = true;
     if (this.#config.asksRouter) this.#portMappings?.open(this.#listening, (isNews) => this.refresh(isNews));
@@ -88,7 +90,7 @@ export class DirectAddresses {
     this.#changed();
   }
 
-  /** Records a direct inbound link from `host`, which may prove a port mapping. */
+  /** Records a direct inbound link from `host`, which may prove that the router's port mapping works. */
   inboundFrom(host: string): void {
     this.#portMappings?.inboundFrom(host);
   }
@@ -107,7 +109,7 @@ export class DirectAddresses {
     return this.#direct.some((own) => networkOf(own) === networkOf(address) && isSure(own));
   }
 
-  /** Stops reporting changes. */
+  /** Stops reporting address changes, because the node is closing. */
   leave(): void {
     this.#isSettled = false;
   }

@@ -20,12 +20,15 @@ export class PortMappings {
     return [...this.#forwarded.values()];
   }
 
-  /** Whether the address is a mapping that no public host has used yet. Routers report mappings that do not work. */
+  /**
+   * Whether the address comes from a port mapping through which no public host has connected yet. Routers report
+   * mappings that do not work.
+   */
   isUnproven(address: string): boolean {
     return !this.#isProven && this.addresses.includes(address);
   }
 
-  /** Records a direct inbound link. One from a public host proves the mappings. */
+  /** Records a direct inbound link. One from a public host proves that the router's port mappings work. */
   inboundFrom(host: string): void {
     if (this.#forwarded.size > 0 && host !== '' && privateNetworkOf(host) === undefined) this.#isProven = true;
   }

@@ -33,7 +33,7 @@ const HELP: Readonly<Record<PortMappingStatus, string>> = {
 /**
  * Classifies reachability from this node's addresses.
  * @param sure the addresses that no home router's firewall is likely to block
- * @param all every address. These count if `sure` has only loopback, as on a server with IPv6 alone
+ * @param all every address. These are used instead if `sure` has only loopback, as on a server with IPv6 alone
  */
 export function reachOf(sure: readonly string[], all: readonly string[], router: PortMappingStatus): Reach {
   const networkOf = (address: string): string | undefined => privateNetworkOf(parseAddress(address).host);

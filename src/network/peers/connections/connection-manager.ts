@@ -3,8 +3,8 @@
  * relays, and when to hole-punch. Overlays and explicit calls such as `Peers.connect` also dial, by themselves.
  *
  *   - Pals and other needed peers are dialled until there is a link, and again when it is lost, with exponential
- *     back-off that resets once a link holds for 5 s. After a link that broke sooner, without a goaway, the redial
- *     comes no later than if it had held that long.
+ *     back-off that resets once a link holds for 5 s. If a link breaks sooner, without a goaway, the redial comes no
+ *     later than it would have after a link of 5 s.
  *   - The more pals are missing, the less often each is dialled. Strangers are counted separately, so that they do not
  *     slow the dials of pals.
  *   - Mutual pals are asked for the address of a missing pal, or of a peer that an app needs. Both sides ask when they
@@ -37,15 +37,23 @@ import type {
 
 /** The least time between two redials that a peer triggers by changing its addresses (our choice). */
 const ADDRESS_REDIAL_MS = 10_000;
-/** How long an unused link stays: another topic may ask over it, and our watches end first (our choice). */
+/**
+ * How long an unused link stays open (our choice: another topic may soon need it, and this node's subscriptions over it
+ * can end first).
+ */
 const LINGER_MS = 1_000;
-/** The interval between two rounds of Find requests for missing pals, ± 50 % (our choice: as for a topic's probes). */
+/**
+ * The interval between two rounds of asking mutual pals for the addresses of pals without a link, ± 50 % (our choice:
+ * the same as between the probes of a topic's address book).
+ */
 const FIND_INTERVAL_MS = 60_000;
 /** The most missing pals to ask one peer about at once (our choice). Larger sets are sampled at random. */
 const MAX_SOUGHT = 16;
 /** Relays at which to hold a reservation (our choice: two, so that one may be offline). */
 const MAX_RESERVATIONS = 2;
-/** The back-off after a reservation was lost or failed to open. A relay that refused is asked again after `max`. */
+/**
+ * The back-off after a relay reservation was lost or failed to open. A relay that refused is asked again after `max`.
+ */
 const RESERVATION_RETRY_MS = { first: 1_000, max: 30 * 60_000 };
 /** After this many lost reservations at one relay, an invite no longer waits for a relay address. */
 const MAX_AWAITED_LOSSES = 3;
@@ -61,7 +69,7 @@ export class ConnectionManager {
   readonly #linked = new Set<PeerState>();
   /** Peers at which this node has a reservation, open or pending. */
   readonly #relays = new Set<PeerState>();
-  /** Targets of pending searches, even if nothing needs them any more. */
+  /** The peer ids and addresses whose `Search` (a dial of all their addresses) is pending, even if no longer needed. */
   readonly #searches = new Set<string>();
   #effects: ConnectionEffect[] = [];
   #nowMs = 0;
@@ -69,9 +77,12 @@ export class ConnectionManager {
   #timerMs = Infinity;
   /** A lower bound on the next deadline. A cancelled action may leave it too early. */
   #earliestMs = Infinity;
-  /** How many pals and strangers were being dialled at the last timer, which scales the back-off. */
+  /**
+   * How many pals and other peers (strangers) awaited a link when the timer last fired. Larger counts stretch the
+   * back-off.
+   */
   #dialCounts = { pals: 0, strangers: 0 };
-  /** When the next round of Find requests is due. */
+  /** When mutual pals are next asked for the addresses of pals without a link. */
   #roundMs = Infinity;
   /** The peer of the current hole-punching attempt. One at a time, since each sends packets to several addresses. */
   #holePunching: PeerId | undefined;
@@ -105,7 +116,9 @@ export class ConnectionManager {
     return [...this.#relays].flatMap(({ reservation }) => reservation?.address ?? []);
   }
 
-  /** Whether a reservation is opening or will be retried soon. `undefined` if none is opening or due for a retry. */
+  /**
+   * Whether a relay reservation is opening or will be retried soon. `undefined` if none is opening or due for a retry.
+   */
   get isReservationPending(): boolean | undefined {
     const failed = [...this.#linked].filter(({ next }) => next?.how === 'door');
     if ([...this.#relays].some(({ reservation }) => reservation?.address === undefined)) return true;
@@ -114,8 +127,8 @@ export class ConnectionManager {
   }
 
   /**
-   * How much the link to a peer is needed. A request alone does not make it needed: a stranger can get an app to listen
-   * to it.
+   * How much the link to a peer is needed. An app's watch or poke makes it only `used`, not `needed`, because a
+   * stranger can get an app to subscribe to it.
    */
   needOf(peer: PeerId): LinkNeed {
     const known = this.#peers.get(peer);
@@ -175,14 +188,15 @@ export class ConnectionManager {
     }
   }
 
-  // Needs.
+  // Changes in the peers and addresses to which this node wants a link.
 
   #onPalChanged({ type, peer }: PalsEvent): void {
     const known = this.#stateOf(peer);
     const wasWanted = isWanted(known);
     if (type === 'near' || type === 'away') known.hasAddedUs = type === 'near';
     else known.isPal = type === 'meet';
-    // The change may make the peer accept what it refused, so a planned retry need not wait.
+    // A change of friendship may make the peer accept a relay reservation or hole punching that it refused, so the
+    // pending delay is cancelled and the action is planned anew.
     if (known.next?.how !== 'dial') known.next = undefined;
     if (!wasWanted && known.isPal) this.#search(known);
     if (type === 'part') this.#releaseIfUnwanted(known);
@@ -200,7 +214,8 @@ export class ConnectionManager {
     entry.reasons.add(why);
     if (wasWanted) return;
     this.#search(entry);
-    // Ask pals for the address: two tabs in a group may know each other only through the pal that invited both.
+    // Ask mutual pals for the peer's address: two browser tabs in a group may know each other only through the pal that
+    // invited both.
     if (isPeerId(target) && !this.#isLinked(target)) for (const other of this.#linked) this.#ask(other.peer, [target]);
   }
 
@@ -239,7 +254,10 @@ export class ConnectionManager {
     this.#emit({ type: 'Search', target: entry.target });
   }
 
-  /** Whether `maxLinks` allows another dial. Strangers get half of the slots, and unneeded links can be evicted. */
+  /**
+   * Whether `maxLinks` allows another dial. Peers that are no pals get half of the slots. Links that are not `needed`
+   * do not count, because they can be evicted.
+   */
   #mayDial(entry: DialTarget): boolean {
     const room = this.#options.limits.maxLinks / (isStranger(entry) ? 2 : 1) - this.#searches.size;
     if (this.#linked.size < room) return true;
@@ -256,11 +274,12 @@ export class ConnectionManager {
     this.#searches.delete(target);
     const entry: DialTarget | undefined = this.#addressTargets.get(target) ?? this.#peers.get(target as PeerId);
     if (entry === undefined || !isWanted(entry)) return;
-    // Use the longest back-off if only a foreign service ever answered: a name may move and a captive portal goes away,
-    // but neither happens soon. Where a node answered before, it is probably its proxy during a restart.
+    // Use the longest back-off if only a service other than hearsay has ever answered at the address: a DNS name may
+    // move and a captive portal goes away, but not soon. If a node answered there before, the other service is probably
+    // its reverse proxy during a restart.
     if (isForeign && entry.peer === undefined) entry.failures = Infinity;
     entry.peer = peer ?? entry.peer;
-    // The link may be gone already.
+    // Even after a successful dial, the link may have closed again before this input arrived.
     if (this.#isLinked(entry.peer)) this.#found(entry);
     else this.#backOff(entry, 'no-answer');
   }
@@ -272,7 +291,10 @@ export class ConnectionManager {
     this.#search(known);
   }
 
-  /** Redials all missing targets after a wake-up: searches may have failed only because this node was offline. */
+  /**
+   * Redials all wanted peers and addresses without a link after the machine wakes up: earlier dials may have failed
+   * only because this node was offline.
+   */
   #onWoken(): void {
     for (const entry of this.#dialled()) {
       entry.failures = 0;
@@ -306,9 +328,10 @@ export class ConnectionManager {
     known.link = known.next = undefined;
     this.#linked.delete(known);
     if (known.reservation?.address === undefined) this.#dropReservation(known);
-    // A link that held resets the back-off. So does one that broke early, but only from the time when it would have
-    // held. Then a flaky connection is redialled within seconds, and faking one gains a peer nothing: it could as well
-    // keep the link. A peer that accepts and then sends goaway does not reset the back-off.
+    // A link that lasted `STABLE_MS` resets the back-off. So does one that broke earlier, but the redial delay then
+    // counts from the time at which it would have become stable. So a flaky connection is redialled within seconds, and
+    // faking one gains a peer nothing: it could as well keep the link. A peer that accepts and then sends goaway early
+    // does not reset the back-off.
     const mayRestart = restartMs === this.#nowMs || isBroken;
     for (const entry of this.#dialled()) {
       if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;
@@ -316,14 +339,15 @@ export class ConnectionManager {
         mayRestart &&
         restartMs + this.#capMs(entry, 'dial', 0) < this.#nowMs + this.#capMs(entry, 'dial', entry.failures);
       if (restarts) entry.failures = 0;
-      // The node at this address is full, so it gets the longest back-off. Pals are redialled as usual.
+      // A node that evicts this link as `crowded` is at its link limit, so its bootstrap address gets the longest
+      // back-off. Pals are redialled as usual.
       if (reason === CROWDED && entry !== known) entry.failures = Infinity;
       this.#backOff(entry, 'lost', restarts ? restartMs : this.#nowMs);
     }
     this.#changed(known);
   }
 
-  // Find requests for missing pals. Only mutual pals are asked, since others do not answer.
+  // Find requests ask for the address records of pals without a link. Only mutual pals are asked: others do not answer.
 
   #missing(): readonly PeerId[] {
     const all = [...this.#peers.values()].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
@@ -354,7 +378,7 @@ export class ConnectionManager {
       const { link, next, peer } = known;
       if (link === undefined || next !== undefined) continue;
       if (link.isCarried) {
-        // The peer with the smaller id makes the offer.
+        // Of the two peers on a relayed link, only the one with the smaller id starts hole punching.
         if (canMeet && self < peer && this.isMutual(peer) && this.#holePunching !== peer)
           this.#plan(known, 'direct', undefined, link.failures);
       } else if (
@@ -389,7 +413,8 @@ export class ConnectionManager {
   /** Plans the retry of a reservation: soon, or much later if the relay refused. */
   #onReservationClosed(known: PeerState, address: string | undefined, why: 'refused' | 'broken'): void {
     const { reservation, link } = known;
-    // The addresses must match: after a broken link, there may be answers to two requests.
+    // Ignore a closure that is not about the current reservation: after a broken link, two requests may both be
+    // answered.
     if (reservation !== undefined && reservation.address === address) {
       known.reservation = undefined;
       this.#relays.delete(known);
@@ -448,7 +473,10 @@ export class ConnectionManager {
     else this.#planRelaysAndHolePunches();
   }
 
-  /** Plans a target's next action, with jitter: after a random time between two thirds of the cap and the cap. */
+  /**
+   * Plans a target's next action, with jitter: the delay is random, between two thirds of its back-off limit (`#capMs`)
+   * and that limit.
+   */
   #plan(
     entry: DialTarget,
     how: NextAction['how'],
@@ -469,8 +497,8 @@ export class ConnectionManager {
     if (how === 'dial') return backoff(redialFirstMs, failures, redialMaxMs * crowd);
     if (how === 'end') return LINGER_MS;
     if (how === 'door') return backoff(RESERVATION_RETRY_MS.first, failures, RESERVATION_RETRY_MS.max);
-    // Hole punching succeeds for seven of ten pairs of homes, nearly always at the first attempt (arXiv 2510.27500). So
-    // the second attempt comes soon, in case of bad luck, and later ones are rare.
+    // Hole punching succeeds for seven of ten pairs of home networks, nearly always at the first attempt (arXiv
+    // 2510.27500). So the second attempt comes soon, in case of bad luck, and later ones are rare.
     return Math.min(MAX_HOLE_PUNCH_DELAY_MS, directAfterMs * Math.max(1, 4 ** failures / 2));
   }
 
@@ -512,7 +540,9 @@ export class ConnectionManager {
     return peer !== undefined && this.#peers.get(peer)?.link !== undefined;
   }
 
-  /** All wanted peers without a link, and all address targets. */
+  /**
+   * Everything that this node keeps dialling: all wanted peers without a link, and all addresses that the user named.
+   */
   #dialled(): readonly DialTarget[] {
     const peers = [...this.#peers.values()].filter((known) => isWanted(known) && known.link === undefined);
     return [...peers, ...this.#addressTargets.values()];

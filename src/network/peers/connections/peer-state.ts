@@ -30,7 +30,7 @@ export interface DialTarget {
   /** The target's peer. For an address: the peer that it names, or the last one found there. */
   peer: PeerId | undefined;
   readonly reasons: Set<LinkReason>;
-  /** Failed searches and short-lived links since the back-off was last reset. */
+  /** Failed rounds of dials, and short-lived links, since the back-off was last reset. */
   failures: number;
   next: NextAction | undefined;
 }
@@ -47,7 +47,7 @@ export interface PeerState extends DialTarget {
   sinceMs: number | undefined;
   /** This node's relay reservation at the peer. It outlives the link. */
   reservation: Reservation | undefined;
-  /** When a change of the peer's addresses last triggered a search. */
+  /** When a change of the peer's addresses last triggered an immediate redial, for the rate limit on such redials. */
   nudgedMs: number;
 }
 
@@ -72,7 +72,7 @@ export type ConnectionInput =
   /** Keep a link to a peer, or to the node at an address. `peer`: the one that the target names, if any. */
   | { readonly type: 'Needed'; readonly target: string; readonly peer: PeerId | undefined; readonly why: LinkReason }
   | { readonly type: 'Released'; readonly target: string; readonly why: LinkReason }
-  /** A local user of the link, or the peer, stopped using it. */
+  /** An agent or a topic of this node, or the peer itself, stopped using the link, which may now be idle. */
   | { readonly type: 'Unused'; readonly peer: PeerId }
   /** A link came up or migrated. `address`: the dialled address, unless it is short-lived. */
   | {
@@ -81,18 +81,24 @@ export type ConnectionInput =
       readonly address: string | undefined;
       readonly isCarried: boolean;
     }
-  /** The pals agent has sent its hello on the new link, so the peer now answers Find requests. */
+  /**
+   * The pals agent has sent its hello on the new link, so the peer now answers requests for other pals' addresses
+   * (Find).
+   */
   | { readonly type: 'Greeted'; readonly peer: PeerId }
   /** The link went down. `isBroken`: it failed, and neither side closed it. */
   | { readonly type: 'LinkLost'; readonly peer: PeerId; readonly reason: string; readonly isBroken: boolean }
-  /** A `Search` is over. `peer`: the one that answered. `isForeign`: only something other than hearsay did. */
+  /**
+   * The dials of a `Search` effect have ended. `peer`: the peer that answered, if any. `isForeign`: only services other
+   * than hearsay answered.
+   */
   | {
       readonly type: 'Searched';
       readonly target: string;
       readonly peer: PeerId | undefined;
       readonly isForeign: boolean;
     }
-  /** We learned new addresses of the peer. */
+  /** The address book has new addresses of the peer, so a redial may succeed now. */
   | { readonly type: 'AddressesChanged'; readonly peer: PeerId }
   /** This node's direct addresses have changed. */
   | { readonly type: 'Moved' }

@@ -36,7 +36,7 @@ export async function connectPeer(
     const found = await firstToAnswer(round, dial).catch((error: AggregateError) => void errors.push(...error.errors));
     if (found !== undefined || links.isUp(peer)) return;
   }
-  // Report an unsupported address only if no address could be dialled at all.
+  // Throw `HEARSAY_NOT_SUPPORTED` only if no address could be dialled at all.
   const dialled = errors.filter((error) => !hasCode(error, 'HEARSAY_NOT_SUPPORTED'));
   const answered = dialled.find((error) => error instanceof HearsayError && !hasCode(error, 'HEARSAY_UNREACHABLE'));
   throw (

@@ -35,7 +35,7 @@ export class ConnectionDriver {
   /** The connection manager's monotonic clock. */
   readonly now: () => number;
   readonly #port: ConnectionDriverPort;
-  /** The listeners of open reservations, by relay address. */
+  /** The listeners of open relay reservations, by relay address. */
   readonly #relayListeners = new Map<string, Listening>();
   /** The conditions of pending {@link until} calls, checked after each input. */
   readonly #waiting = new Set<() => void>();
@@ -76,7 +76,7 @@ export class ConnectionDriver {
     });
   }
 
-  /** Resolves when the condition holds, when the driver closes, or after 10 s. */
+  /** Waits until a condition on relay reservations holds, the driver closes, or 10 s have passed. */
   until(holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
@@ -105,7 +105,8 @@ export class ConnectionDriver {
       case 'Search':
         return void this.#search(effect.target);
       case 'Found':
-        // Deferred, because the user may have named the address just now, and gets no event before that call returns.
+        // The event is deferred: the user may have named the address just now, and must get no event before that call
+        // returns.
         return void nextTurn(() => port.links.isUp(effect.peer) && port.found(effect.peer, effect.address));
       case 'End':
         return port.links.isDialled(effect.peer) ? port.links.disconnect(effect.peer, 'unneeded') : undefined;
@@ -143,7 +144,8 @@ export class ConnectionDriver {
     const opening = links.openDoor(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
     const listening = await opening.catch((error: HearsayError) => error);
     if (listening instanceof HearsayError) {
-      // After a broken link, two requests may be answered. Then the first answer opens the listener.
+      // `HEARSAY_PORT_IN_USE` is no failure here: after a broken link the relay may answer two reservation requests,
+      // and the first answer has already opened the listener.
       const isOpening = listening.code === 'HEARSAY_PORT_IN_USE';
       return isOpening
         ? undefined

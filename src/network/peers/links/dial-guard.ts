@@ -3,7 +3,7 @@
  * victim. The rules for such dials:
  *
  *   - None on private networks (our machine, our home, our company), also not through a name that leads there. The
- *     exceptions are a network on which our user named an address to listen on, to announce or to start from, or on
+ *     exceptions are a network on which our user named an address to listen on, to announce or to bootstrap from, or on
  *     which we reached a pal; and an address at which we reached that very peer before.
  *   - On private networks, no path: a request for it could be a command to a printer or a router there.
  *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand records
@@ -35,7 +35,7 @@ const MAX_DIALS_FOR_PAL = 10;
 export interface DialGuardOptions {
   readonly clock: Clock;
   readonly maxDialsPerHost: number;
-  /** Whether we dial strangers that we only learn of. */
+  /** Whether this node may dial peers that are no pals, at addresses that it learned from other peers. */
   readonly discover: boolean;
   /** Whether our user added that peer. */
   isPal(peer: PeerId): boolean;
@@ -46,7 +46,10 @@ export interface DialGuardOptions {
 export class DialGuard {
   readonly #options: DialGuardOptions;
   readonly #networks = new Set<PrivateNetwork>();
-  /** Trusted hosts from {@link named}, least recently named first. */
+  /**
+   * Hosts that the user named or at which a pal was reached, least recent first. Dials to them are rate-limited per
+   * port.
+   */
   readonly #hosts = new Set<string>();
   /**
    * A cache of each address's private network. Members of a topic send each other's records all the time, and
@@ -133,7 +136,7 @@ export class DialGuard {
 
   #take(key: string, max: number = this.#options.maxDialsPerHost): boolean {
     const nowMs = this.#options.clock.now();
-    // A clock that was set back must not stop us for long.
+    // Dials dated in the future are ignored, or a clock that was set back would block the host for a long time.
     const recent = (this.#dials.get(key) ?? []).filter((atMs) => nowMs - atMs < WINDOW_MS && atMs <= nowMs);
     if (recent.length >= max) return false;
     this.#dials.delete(key);
@@ -144,7 +147,8 @@ export class DialGuard {
 }
 
 /**
- * Whether an address is public, or has no path other than a relay or LAN suffix.
+ * Whether an address is safe from request forgery: its host is public, or it has no path other than a relay or LAN
+ * suffix.
  * @param host the address's host, or the IP address that it resolved to
  */
 function isHarmless(address: string, host: string): boolean {

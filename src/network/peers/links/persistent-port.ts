@@ -50,7 +50,7 @@ async function onSavedPort(
   listen: (port: number) => Promise<string | undefined>,
 ): Promise<string | undefined> {
   const kept = Number(new TextDecoder().decode(await store.readMeta(PORT_KEY)));
-  // Another program may have taken the port meanwhile.
+  // If another program has taken the saved TCP port since the last run, any free port replaces it.
   const address = (kept > 0 ? await listen(kept) : undefined) ?? (await listen(0));
   const port = address === undefined ? kept : parseAddress(address).port;
   if (port !== kept) store.writeMeta(PORT_KEY, new TextEncoder().encode(String(port)));

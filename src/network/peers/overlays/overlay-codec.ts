@@ -13,7 +13,7 @@ import type { OverlayContact, OverlayMessage, Priority } from '../../hyparview/m
 import { MAX_RECORD_BYTES } from '../addresses/address-record.ts';
 import { TOPIC_NAME_BYTES } from '../wire/messages.ts';
 
-/** A message whose contacts are still unchecked records. */
+/** An overlay message as on the wire, whose contacts are signed address records that have not been verified yet. */
 export type WireOverlayMessage =
   | { readonly type: 'Join'; readonly generation: number; readonly leaf: boolean; readonly record: Uint8Array | null }
   | {
@@ -57,7 +57,10 @@ export type WireOverlayMessage =
       readonly contacts: readonly Uint8Array[];
     };
 
-/** Rendezvous messages, which belong to no topic. `Seek` asks for other seekers, and `Strangers` names some. */
+/**
+ * Rendezvous messages, which belong to no topic. `Seek` asks a peer for introductions to others that are also looking
+ * for topic members, and `Strangers` answers with some of their address records.
+ */
 export type StrangersMessage =
   { readonly type: 'Seek' } | { readonly type: 'Strangers'; readonly contacts: readonly Uint8Array[] };
 
@@ -72,7 +75,7 @@ export type DecodedOverlay =
 export type CheckRecord = (record: Uint8Array) => OverlayContact | undefined;
 
 const U32 = 2 ** 32 - 1;
-/** The largest TTL that decodes. The core caps it further, at `activeWalkHops`. */
+/** The largest TTL that the decoder accepts. The HyParView core caps it further, at `activeWalkHops`. */
 const MAX_TTL_HOPS = 255;
 const ID_BYTES = 32;
 
@@ -113,7 +116,7 @@ const strangersMessage = z.discriminatedUnion('type', [
 const TYPES: ReadonlySet<string> = new Set(message.def.options.map(({ shape }) => shape.type.def.values[0]!));
 const typed = z.object({ type: z.string() });
 
-/** The newest record of a contact, if it has one. */
+/** Looks up the newest signed address record of an overlay contact, if it has one. */
 export type RecordOf = (contact: OverlayContact) => Uint8Array | undefined;
 
 /**
@@ -125,7 +128,7 @@ export function encodeOverlay(given: OverlayMessage, recordOf: RecordOf): Uint8A
   return wire && encodePayload(wire);
 }
 
-/** Decodes an overlay message and checks its shape, but not its records. Never throws. */
+/** Decodes an overlay message and checks its shape, but not its address records. Never throws. */
 export function decodeOverlay(bytes: Uint8Array): DecodedOverlay {
   const decoded = decodePayload(bytes);
   const given = decoded.ok ? decoded.value : undefined;
@@ -140,7 +143,7 @@ export function encodeStrangers(given: StrangersMessage): Uint8Array {
 }
 
 /**
- * Decodes a rendezvous message, but does not check its records. Never throws.
+ * Decodes a rendezvous message, but does not check its address records. Never throws.
  * @returns `undefined` for anything else, which may be from a newer version
  */
 export function decodeStrangers(bytes: Uint8Array): StrangersMessage | undefined {
@@ -149,9 +152,9 @@ export function decodeStrangers(bytes: Uint8Array): StrangersMessage | undefined
 }
 
 /**
- * Turns records into contacts for the core, and leaves out those that we cannot use. A peer that joins without a usable
- * record counts as a leaf, whatever it claims, because no peer could dial it. Returns `undefined` for the ForwardJoin
- * of such a peer.
+ * Turns the address records of a received message into contacts for the HyParView core, and leaves out those that we
+ * cannot use. A peer that joins without a usable record counts as a leaf, whatever it claims, because no peer could
+ * dial it. Returns `undefined` for the ForwardJoin of such a peer.
  */
 export function checkedOverlay(from: PeerId, wire: WireOverlayMessage, check: CheckRecord): OverlayMessage | undefined {
   switch (wire.type) {

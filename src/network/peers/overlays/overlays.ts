@@ -45,7 +45,7 @@ export interface OverlaysPort {
   readonly random: Random;
   readonly limits: Pick<NodeLimits, 'maxOverlayMessages'>;
   readonly network: string;
-  /** Whether to dial members that we only learn of. */
+  /** Whether this node may dial topic members at addresses that it learned from other peers. */
   readonly discover: boolean;
   readonly overlay?: OverlayChoice | undefined;
   readonly addresses: AddressManager;
@@ -54,7 +54,7 @@ export interface OverlaysPort {
   hosts(): readonly PeerId[];
   /** A topic no longer needs the link to the peer. */
   released(peer: PeerId): void;
-  /** We joined a topic. */
+  /** Called when this node has joined a topic's overlay. */
   opened(): void;
   readonly names: TopicNames;
   readonly events: NodeEvents;
@@ -66,11 +66,14 @@ export interface OverlaysPort {
 
 /** The window of the per-peer rate limit on overlay messages. */
 const WINDOW_MS = 10_000;
-/** The most declined topic names to remember for one link (our choice: more than anybody runs topics). */
+/**
+ * The most topic names to remember for one link, from requests that were declined because the topic was not open here
+ * (our choice: more topics than any node runs).
+ */
 const MAX_DECLINED = 256;
-/** The rate limit grows by `maxOverlayMessages` for each this many topics (our choice). */
+/** A peer's rate limit on overlay messages grows by `maxOverlayMessages` for every 100 open topics (our choice). */
 const TOPICS_PER_BUDGET = 100;
-/** A peer that exceeds the rate limit by this factor is disconnected (our choice). */
+/** A peer that exceeds the rate limit on overlay messages by this factor is disconnected (our choice). */
 const DISCONNECT_FACTOR = 10;
 
 /** The name under which agents watch the overlays. */
@@ -80,7 +83,7 @@ const EFFECT = 'overlay-effect';
 interface RunningOverlay {
   readonly name: string;
   readonly overlay: TopicOverlay;
-  /** Whether strangers may join. */
+  /** Whether the topic is public, so that this node looks for members by rendezvous. False for a group's topic. */
   readonly isOpen: boolean;
   readonly wish: OverlayRole;
 }
@@ -91,7 +94,10 @@ export class Overlays implements LocalSource {
   readonly #running = new Map<string, RunningOverlay>();
   readonly #rendezvous: Rendezvous;
   readonly #timers: SharedTimers;
-  /** For each linked peer, its names for the topics that it asked to join and that were not open here. */
+  /**
+   * For each linked peer, the blinded names of the topics that it asked to join while they were not open here. If such
+   * a topic opens, this node asks that peer in turn.
+   */
   readonly #declined = new Map<PeerId, Set<string>>();
   /** Each linked peer's message count in its current rate-limit window. */
   readonly #counts = new Map<PeerId, { sinceMs: number; count: number }>();
@@ -109,7 +115,10 @@ export class Overlays implements LocalSource {
     this.#timers = new SharedTimers(port.clock, port.random);
   }
 
-  /** Loads the code of overlays. Peers who ask for a topic meanwhile are declined, and asked once we join it. */
+  /**
+   * Loads the HyParView code on demand. Peers that ask for a topic meanwhile are declined, and this node asks them in
+   * turn once it joins that topic.
+   */
   async load(): Promise<void> {
     this.#TopicOverlay ??= (await loadOverlay()).TopicOverlay;
   }
@@ -122,7 +131,7 @@ export class Overlays implements LocalSource {
   /**
    * Joins a topic, after {@link load}. If others cannot dial us, we join as a leaf.
    * @param changed called for each neighbour that comes or goes
-   * @param isOpen whether strangers may join
+   * @param isOpen whether the topic is public, so that this node looks for members by rendezvous
    * @returns a function that leaves the topic
    */
   join(
@@ -149,9 +158,9 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Joins the overlay of an agent's topic while the agent watches `/member/<name>` or `/leaf/<name>`. It gets each
-   * change as a fact. `withGossip` uses it. In a page, the answer waits for {@link load}, and is a refusal if that
-   * fails.
+   * Joins the overlay of an agent's topic while the agent watches `/member/<name>` or `/leaf/<name>`, as `withGossip`
+   * does. The agent gets a fact whenever a neighbour comes or goes. In a browser, the answer to the watch waits for
+   * {@link load}, and is a refusal if loading fails.
    */
   watch(path: string, watcher: LocalWatcher): () => void {
     if (this.#TopicOverlay === undefined) return this.#watchOnceLoaded(path, watcher);
@@ -174,7 +183,7 @@ export class Overlays implements LocalSource {
     };
   }
 
-  /** Our topics, by their names on the wire. */
+  /** The open topics, by their names on the wire. `isAlone`: the topic's active view is empty. */
   get topics(): readonly { readonly topic: string; readonly isAlone: boolean }[] {
     return Array.from(this.#running, ([topic, { overlay }]) => ({ topic, isAlone: overlay.isAlone }));
   }
@@ -212,7 +221,8 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Counts a message against the peer's rate limit. Disconnects a peer that is far above the limit.
+   * Counts a message against the peer's rate limit on overlay and other control messages. Disconnects a peer that is
+   * far above the limit.
    * @param bytes the size of a message that may be longer than an overlay message, and then counts as several
    * @returns whether to process the message
    */
@@ -229,7 +239,10 @@ export class Overlays implements LocalSource {
     return false;
   }
 
-  /** Handles an overlay message. Never throws. @param name the peer's name for the topic */
+  /**
+   * Handles an overlay message from a peer. Never throws.
+   * @param name the blinded topic name that the peer sent
+   */
   received(peer: PeerId, name: string, payload: Uint8Array): void {
     if (!this.admits(peer)) return;
     if (name === NO_TOPIC) return this.#onStrangers(peer, decodeStrangers(payload));
@@ -252,7 +265,7 @@ export class Overlays implements LocalSource {
     this.#rendezvous.linkUp();
   }
 
-  /** There is a link to a bootstrap node. */
+  /** Tries to join or probe every open topic through a bootstrap node, to which there is now a link. */
   hostUp(peer: PeerId): void {
     for (const { overlay } of this.#running.values()) overlay.hostUp(peer);
   }
@@ -265,8 +278,8 @@ export class Overlays implements LocalSource {
   }
 
   recordChanged(record: Uint8Array): void {
-    // A leaf becomes a member once it has an address: a node with several devices opens its groups before it listens,
-    // and two leaves would never become neighbours.
+    // A node that joined as a leaf for lack of an address becomes a full member once it has one. This matters because a
+    // user with several devices opens groups before the node listens, and two leaves never become neighbours.
     const isDialable = this.#port.addresses.own.length > 0;
     for (const { overlay, wish } of this.#running.values())
       overlay.recordChanged(record, isDialable && wish === 'member');
@@ -274,8 +287,8 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Declines a request for an unknown topic at once, so that the peer need not wait. The reply echoes the peer's name
-   * for the topic. If the topic opens here while the link lasts, this node asks the peer in turn.
+   * Declines a request for an unknown topic at once, so that the peer need not wait. The reply echoes the peer's
+   * blinded name for the topic. If the topic opens here while the link lasts, this node asks the peer in turn.
    */
   #decline(peer: PeerId, name: string, { type, ...message }: WireOverlayMessage): void {
     const generation = 'generation' in message ? message.generation : 0;

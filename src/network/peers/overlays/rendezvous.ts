@@ -1,6 +1,7 @@
 /**
- * Rendezvous for open topics: finds members through nodes that need not be in any of the topics, and introduces other
- * seekers to each other. A stranger is a seeker that such a node has introduced. I/O adapter.
+ * Rendezvous for open topics: finds members through bootstrap nodes and pals, which need not be in any of the topics. A
+ * seeker sends them a Seek, and they answer with Strangers messages that introduce other seekers. This node plays both
+ * roles. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -16,17 +17,26 @@ export interface RendezvousPort {
   hosts(): readonly PeerId[];
   /** Whether our user added that peer. */
   isTarget(peer: PeerId): boolean;
-  /** The record of a peer, if others can dial it there. */
+  /** The signed address record of a peer, if it has one with an address that others can dial. */
   recordOf(peer: PeerId): Uint8Array | undefined;
-  /** Sends a Strangers message with these records, or a Seek if `strangers` is `undefined`. */
+  /**
+   * Sends the peer a Strangers message that introduces these address records, or, for `undefined`, a Seek that asks for
+   * introductions.
+   */
   send(peer: PeerId, strangers: readonly Uint8Array[] | undefined): void;
   /** Probes an introduced peer in all open topics. */
   meet(stranger: OverlayContact): void;
 }
 
-/** The delay before a Seek. Several topics often open at once, and one Seek covers all (our choice). */
+/**
+ * The delay before this node asks for introductions with a Seek (our choice). Several topics often open at once, and
+ * one Seek covers all.
+ */
 const SEEK_AFTER_MS = 1_000;
-/** The most strangers that wait for a probe (our choice: eight nodes may introduce peers at once). */
+/**
+ * The most introduced peers that wait to be probed for shared topics (our choice: eight nodes may each introduce eight
+ * peers at once).
+ */
 const MAX_WAITING = 64;
 /** The most nodes to remember as introducers (our choice: more than anybody configures). */
 const MAX_INTRODUCERS = 256;
@@ -34,9 +44,12 @@ const MAX_INTRODUCERS = 256;
 export class Rendezvous {
   readonly #port: RendezvousPort;
   readonly #introductions = new Introductions();
-  /** Peers that have received a Seek on their current link. */
+  /** Peers that this node has asked for introductions, with a Seek, on their current link. */
   readonly #asked = new Set<PeerId>();
-  /** Whether the next Seek goes to all hosts, including those in `#asked`. */
+  /**
+   * Whether the next request for introductions (Seek) also goes to the bootstrap nodes and pals that were already
+   * asked.
+   */
   #isAnew = false;
   readonly #introducers = new Set<PeerId>();
   readonly #waiting: OverlayContact[] = [];
@@ -46,12 +59,18 @@ export class Rendezvous {
     this.#port = port;
   }
 
-  /** Whether the peer introduces others. Such a node also remembers what it declined, so we need not ask again. */
+  /**
+   * Whether the peer has answered a Seek. Such a node also remembers the topics that it declined, and asks back if it
+   * opens one, so this node need not repeat its Join.
+   */
   introduces(peer: PeerId): boolean {
     return this.#introducers.has(peer);
   }
 
-  /** Schedules a new Seek to all hosts, because a topic opened or this node's addresses changed. */
+  /**
+   * Schedules a new request for introductions (Seek) to all linked bootstrap nodes and pals, because a topic opened or
+   * this node's addresses changed.
+   */
   seekAnew(): void {
     this.#isAnew = true;
     this.#once(this.#seek, SEEK_AFTER_MS);
@@ -66,7 +85,9 @@ export class Rendezvous {
     this.#introductions.left(peer);
   }
 
-  /** Handles a peer's Seek. */
+  /**
+   * Handles a peer's request for introductions (Seek): registers it as a seeker, and acknowledges with an empty list.
+   */
   sought(peer: PeerId): void {
     const { isTarget, recordOf, send } = this.#port;
     this.#introductions.seeks(peer, recordOf(peer) !== undefined, isTarget(peer));
@@ -74,7 +95,10 @@ export class Rendezvous {
     if (!this.#timers.has(this.#introduce)) this.#introduce();
   }
 
-  /** Handles a Strangers message. @returns the reason, if some of its contacts are ignored */
+  /**
+   * Handles a Strangers message, by queueing the peers that it introduces for probing.
+   * @returns the reason, if some of them are ignored
+   */
   told(from: PeerId, strangers: readonly OverlayContact[]): 'unasked-strangers' | 'too-many-strangers' | undefined {
     if (!this.#asked.has(from)) return 'unasked-strangers';
     this.#introducers.add(from);

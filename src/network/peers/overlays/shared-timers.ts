@@ -7,8 +7,8 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
 
 /**
- * The width of a bucket, and so the most that a timer is late. Timers up to this long are not coalesced (our choice:
- * topics shuffle once a minute).
+ * The width of the time slots (buckets) in which timers fire together, and so the most that a timer is late. Timers up
+ * to this long are not coalesced (our choice: topics shuffle once a minute).
  */
 const BUCKET_MS = 10_000;
 

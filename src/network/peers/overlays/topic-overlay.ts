@@ -38,7 +38,7 @@ export interface TopicOverlayPort {
   readonly self: PeerId;
   readonly clock: Pick<Clock, 'after'>;
   readonly random: Random;
-  /** The topic's address book: known members beyond the two views. */
+  /** The topic's address book: known members beyond HyParView's active and passive views. */
   readonly book: ContactBook;
   /** Whether only those who were given the topic's name know it, as in a group. */
   readonly isPrivate?: boolean;
@@ -52,9 +52,9 @@ export interface TopicOverlayPort {
   released(peer: PeerId): void;
   /** Peers with a link that may be in the topic: bootstrap nodes and pals. */
   hosts(): readonly PeerId[];
-  /** Whether the peer takes the initiative if it opens a topic that it declined on this link. */
+  /** Whether a peer that declined a topic on this link will itself ask to join if it opens that topic later. */
   remembers(peer: PeerId): boolean;
-  /** A peer with its newest record. */
+  /** The peer as an overlay contact, with its newest address record. */
   contactOf(peer: PeerId): OverlayContact;
   /** Whether we know an address of that peer. */
   isDialable(peer: PeerId): boolean;
@@ -63,27 +63,31 @@ export interface TopicOverlayPort {
   /** The address book has changed and should be saved. */
   bookChanged(): void;
   changed(change: OverlayChange): void;
-  /** Reports a message that the core ignored. */
+  /** Reports a message that the HyParView core ignored. */
   ignored(peer: PeerId, reason: string): void;
 }
 
 export class TopicOverlay {
   readonly #port: TopicOverlayPort;
   readonly #core: HyParView;
-  /** Peers whose links this overlay needs: neighbours, and peers with a pending request. The core bounds both. */
+  /** Peers whose links this overlay needs: neighbours, and peers with a pending request. HyParView bounds both. */
   readonly #used = new Set<PeerId>();
   readonly #timers = new Set<() => void>();
-  /** The message that waits for each pending dial. All dials are to peers in `#used`. */
+  /** The Join or Neighbor request to send once each pending dial succeeds. All dials are to peers in `#used`. */
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
-   * The latest peers that did not know the topic. Requests to them must not depend on this node's neighbours, or they
-   * could introduce a peer and see whether the requests stop.
+   * The latest peers that declined a request because they do not know the topic. Requests to them must not depend on
+   * whether this node has neighbours. Otherwise they could introduce a peer, and learn that it is a member when the
+   * requests stop.
    */
   readonly #outside = new Set<PeerId>();
   /** The latest members that were lost or unreachable, and have sent nothing since. Probes prefer them. */
   readonly #lost = new Set<PeerId>();
   readonly #inputs: OverlayInput[] = [];
-  /** First-time neighbours of a private topic, collected during the current step for `#nameAbsent`. */
+  /**
+   * Peers that became neighbours in a private topic for the first time during this step. `#nameAbsent` then tells them
+   * of other members.
+   */
   readonly #newcomers: PeerId[] = [];
   #stepping = false;
 
@@ -113,7 +117,7 @@ export class TopicOverlay {
     this.#step({ type: 'MessageReceived', from, message });
   }
 
-  /** The peer declined, because it does not know the topic. */
+  /** Records that the peer declined a request because it does not know the topic. */
   declined(from: PeerId): void {
     this.#outside.add(from);
     keepNewest(this.#outside, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
@@ -124,19 +128,25 @@ export class TopicOverlay {
     this.#step({ type: 'Dismissed', peer });
   }
 
-  /** Replaces one of these neighbours, oldest first, which forward nothing. Only if the active view is full. */
+  /**
+   * Replaces the oldest of `peers`, which are neighbours that forward no rumors. Does nothing unless the active view is
+   * full.
+   */
   replaceOne(peers: readonly PeerId[]): void {
     this.#step({ type: 'SilenceNoticed', peers });
   }
 
-  /** We have a new address record. @param isDialable makes a leaf a member */
+  /**
+   * Passes this node's new address record to HyParView.
+   * @param isDialable promotes this node from the `leaf` role to `member`
+   */
   recordChanged(record: Uint8Array, isDialable: boolean = false): void {
     this.#step({ type: 'RecordChanged', record, isDialable });
   }
 
   /**
    * Joins or probes through a linked peer: a bootstrap node, or a peer that asked for the topic before it was open
-   * here. The peer may know a part of the topic that this node does not.
+   * here. The peer may know members that this node does not, as after a partition.
    */
   hostUp(peer: PeerId): void {
     const contact = this.#port.contactOf(peer);
@@ -149,14 +159,18 @@ export class TopicOverlay {
     if (this.#outside.has(peer)) this.hostUp(peer);
   }
 
-  /** Perhaps probes a stranger from rendezvous, which may be a member of this topic. */
+  /**
+   * Probes a peer that rendezvous introduced, which may be a member of this topic. With enough neighbours, does so only
+   * occasionally.
+   */
   meet(contact: OverlayContact): void {
     if (shouldProbeStranger(this.#core.activeView.length, this.#port.random))
       this.#step({ type: 'ProbeRequested', contact });
   }
 
   linkDown(peer: PeerId): void {
-    // The core stops waiting for an answer, so a dial under way must not ask either.
+    // `LinkLost` cancels HyParView's pending request to the peer, so a dial in progress must not send that request
+    // later.
     this.#forget(peer);
     this.#step({ type: 'LinkLost', peer });
   }
@@ -168,7 +182,7 @@ export class TopicOverlay {
     for (const peer of [...this.#used]) this.#release(peer);
   }
 
-  /** Effects may cause inputs at once, so we queue them: the core must finish one step before the next. */
+  /** Feeds an input to the HyParView core. Inputs that its effects cause are queued, so that it is never re-entered. */
   #step(input: OverlayInput): void {
     this.#inputs.push(input);
     if (this.#stepping) return;
@@ -205,7 +219,8 @@ export class TopicOverlay {
     const { peer } = contact;
     this.#used.add(peer);
     if (this.#port.send(peer, message)) return;
-    // The core may give up and ask again before this dial has ended.
+    // HyParView may time out and send a new request before this dial ends. The dial then leaves the newer request
+    // alone.
     const ended = (act: () => void): void => {
       if (this.#dials.get(peer) !== message) return this.#port.released(peer);
       this.#dials.delete(peer);
@@ -259,8 +274,8 @@ export class TopicOverlay {
   }
 
   /**
-   * Sends a newcomer known members that are not neighbours. The views hold no offline member, so a newcomer that knew
-   * only this node would never find them once this node is gone.
+   * Sends a newcomer known members that are not neighbours. HyParView's views hold no offline member, so a newcomer
+   * that knew only this node would never find them once this node is gone.
    */
   #nameAbsent(newcomer: PeerId): void {
     const { self, random } = this.#port;
@@ -276,7 +291,10 @@ export class TopicOverlay {
     if (fresh.length > 0) this.#port.bookChanged();
   }
 
-  /** Starts a Join through linked hosts and entries of the address book. Hosts fill at most half of the list. */
+  /**
+   * Starts a Join through linked bootstrap nodes and pals, and through entries of the topic's address book. The former
+   * fill at most half of the list of candidates.
+   */
   #join(): void {
     const { random } = this.#port;
     const open = this.#port.hosts().filter((peer) => !this.#outside.has(peer) || !this.#port.remembers(peer));
@@ -306,7 +324,7 @@ export class TopicOverlay {
     return lost.length === 0 && isAny ? known : lost;
   }
 
-  /** The topic's book, without peers whose addresses we have lost. */
+  /** The members in the topic's address book. First removes those for which no address is known any more. */
   #known(): OverlayContact[] {
     const { book } = this.#port;
     book.retain((peer) => this.#port.isDialable(peer));

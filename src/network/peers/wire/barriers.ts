@@ -1,6 +1,6 @@
 /**
- * Barriers between two nodes. One node asks, and the other acknowledges once it has processed all earlier messages and
- * its own watches on the asker are answered. I/O adapter.
+ * Flush barriers between two nodes. One node asks, and the other acknowledges once it has processed all earlier
+ * messages and its own watches on the asker are answered. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -69,7 +69,10 @@ export class Barriers {
     });
   }
 
-  /** Acknowledges the peer's barrier if nothing is left to wait for. */
+  /**
+   * Acknowledges the peer's barrier once the earlier local events are processed and this node's watches on the peer are
+   * answered.
+   */
   check(peer: PeerId, session: PeerSession): void {
     const { asked } = session;
     if (asked === undefined || !session.isDrained || [...session.watches.values()].some(({ answered }) => !answered))

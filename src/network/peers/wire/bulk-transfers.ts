@@ -9,7 +9,10 @@ import type { AnyLinks } from '../../../transport/links/links.ts';
 /** Receives a bulk transfer piece by piece. `form` is the sender's code for how the data is encrypted. */
 export type PieceReceiver = (piece: Uint8Array, leftBytes: number, form: number) => void;
 
-/** The offset of `form` in a transfer's label, after the 4 bytes of the transfer number. */
+/**
+ * The offset, in a bulk transfer's label, of the byte that says how the data is encrypted (`form`). It follows the
+ * 4-byte transfer number.
+ */
 const FORM_AT = 4;
 
 export class BulkTransfers {

@@ -5,7 +5,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { encodeMessage, factHead, rumorsHead } from './messages.ts';
 
 export interface LinkSender {
-  /** Sends a message, in one part or two. @returns `false` if there is no link */
+  /** Sends `bytes` followed by `rest` as one message. @returns `false` if there is no link */
   send(peer: PeerId, bytes: Uint8Array, rest?: Uint8Array): boolean;
   /** Whether the link's send buffer is above its bound. Then nothing that can wait is sent. */
   congested(peer: PeerId): boolean;
@@ -24,7 +24,7 @@ export class FactWriter implements FactSink {
   /** The encoded header of Rumors messages. Built on first use, because most topics are quiet. */
   #rumorsHead: Uint8Array | undefined;
 
-  /** @param isClosed whether we must stop sending */
+  /** @param isClosed whether the node is closing, after which nothing more is sent */
   constructor(peer: PeerId, sub: number, port: LinkSender, isClosed: () => boolean) {
     this.#peer = peer;
     this.#sub = sub;
@@ -34,7 +34,8 @@ export class FactWriter implements FactSink {
 
   fact({ mark, payload }: OutgoingFact): Unsent | undefined {
     if (this.#port.congested(this.#peer)) return 'slow-reader';
-    // The fact is too large for any link. The host reports that to the agent.
+    // A missing payload means that the fact is too large for any link. The agent host reports that to the sending
+    // agent.
     if (payload === undefined) return 'too-large';
     if (mark !== this.#mark) this.#head = factHead(this.#sub, mark);
     this.#mark = mark;

@@ -1,7 +1,7 @@
 /**
  * The messages between two nodes, and their codec (docs/protocol/topics.md#node-messages). Fixed binary layouts: a type
- * byte, then fields in order; strings and byte runs carry their length. Future versions may add types, and fields
- * behind the last one, unless that is the rest of the message. Decoding never throws.
+ * byte, then fields in order; strings and byte runs carry their length. Future versions may add types, and fields after
+ * the last one, unless that field extends to the end of the message. Decoding never throws.
  */
 import { Buffer } from '#platform';
 import { ID_BYTES } from '../../../base/ids.ts';
@@ -15,7 +15,10 @@ import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
  * requests.
  */
 export type NodeMessage =
-  /** Subscribe: `topic` names the agent, see `topicOf`. Answered by WatchAck. */
+  /**
+   * Subscribes to a path of the receiver's agent. `topic` is the agent's blinded topic name (topic-names.ts). Answered
+   * by WatchAck.
+   */
   | { readonly type: 'Watch'; readonly sub: number; readonly topic: string; readonly path: string }
   /** The answer to a Watch. `refused` is "" when accepted. */
   | { readonly type: 'WatchAck'; readonly sub: number; readonly refused: string }
@@ -40,7 +43,10 @@ export type NodeMessage =
   | { readonly type: 'Overlay'; readonly topic: string; readonly payload: Uint8Array }
   /** Asks for a peer's address. The answer, if there is one, is that peer's Record. */
   | { readonly type: 'Find'; readonly peer: PeerId }
-  /** A frame of the exchange (src/runtime/exchange) for a subscription: rumors, offers and losses. */
+  /**
+   * A frame of the exchange (src/runtime/exchange) for a subscription: rumors, announcements of large rumors, and
+   * notices of rumors that the sender has dropped.
+   */
   | { readonly type: 'Rumors'; readonly sub: number; readonly records: Uint8Array }
   /** The subscriber's answers to Rumors: requests and acknowledgements. */
   | { readonly type: 'Receipts'; readonly sub: number; readonly records: Uint8Array };
@@ -52,8 +58,8 @@ export type Decoded =
 export const UNKNOWN_TYPE = 'unknown-type';
 
 /**
- * Length of a topic's name in messages. Every poke has one, so the HMAC is truncated to half, which is still too long
- * to guess.
+ * Length of a blinded topic name, which is an HMAC-SHA-256. Every poke has one, so the HMAC is truncated to half, which
+ * is still too long to guess.
  */
 export const TOPIC_NAME_BYTES = 16;
 
@@ -61,7 +67,7 @@ const utf8 = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: 
 /** A cache of decoded marks. Nearly all messages have a mark, and most have the same few. */
 const knownMarks = /* @__PURE__ */ new TextCache(decodeText);
 
-/** Longest reason, in bytes of UTF-8 (our choice). */
+/** The longest reason in a refusal or a Kick, in bytes of UTF-8 (our choice). */
 const MAX_REASON_BYTES = 256;
 const MAX_RECORD_BYTES = 512;
 /** Largest overlay message: eight address records, and the size of a ninth for the other fields (our choice). */

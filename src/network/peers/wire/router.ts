@@ -44,7 +44,7 @@ export interface MessageRouterPort {
   /** The peer sent a message of an unknown type, `bytes` long. */
   unknown(peer: PeerId, bytes: number): void;
   record(peer: PeerId, record: Uint8Array): void;
-  /** The peer sent an overlay message. @param name the peer's name for the topic */
+  /** The peer sent an overlay message. @param name the blinded topic name that it sent */
   overlay(peer: PeerId, name: string, payload: Uint8Array): void;
   /** The peer asks for the address record of `sought`. */
   find(peer: PeerId, sought: PeerId): void;
@@ -142,7 +142,7 @@ export class MessageRouter {
     this.#send(peer, { type: 'Find', peer: sought });
   }
 
-  /** Whether the peer uses us: it watches an agent, or waits for the answer to a poke. */
+  /** Whether the peer depends on this node: it watches a local agent, or waits for the answer to a poke. */
   serves(peer: PeerId): boolean {
     const session = this.#sessions.get(peer);
     return session !== undefined && session.watchesServed + session.pokesServed > 0;
@@ -158,8 +158,8 @@ export class MessageRouter {
   }
 
   /**
-   * Sends everything that waited for the link. Pokes go first, because a pals gesture among them may be what authorises
-   * the watches.
+   * Sends everything that waited for the link. Pokes go first, because one of them may tell the peer that it was added
+   * as a pal, which authorises the watches.
    */
   linkUp(peer: PeerId): void {
     if (this.#closed) return;
@@ -218,7 +218,8 @@ export class MessageRouter {
     if (!decoded.ok) return this.#port.misbehaved(peer, decoded.reason);
     const session = this.#session(peer);
     this.#received(peer, session, decoded.message);
-    // A long message was reassembled in a pooled buffer. Readers of rumors copy what they retain, so it can go back.
+    // A long message was reassembled in a pooled buffer. Consumers of rumors copy what they retain, so the buffer can
+    // return to the pool.
     if (decoded.message.type === 'Rumors') giveBack(bytes.buffer);
   }
 

@@ -26,7 +26,7 @@ export interface OutgoingPoke {
   readonly cancel: () => void;
 }
 
-/** A barrier that we asked for. */
+/** A flush barrier that this node sent to the peer, and that has not completed yet. */
 export interface OutgoingBarrier {
   /** Completes or fails the barrier. Only the first call counts. */
   finish(error?: HearsayError): void;
@@ -34,27 +34,32 @@ export interface OutgoingBarrier {
   answered: boolean;
 }
 
-/** The state shared with one peer. It exists while there is a link or an open request. */
+/**
+ * This node's open watches, pokes and barriers with one peer, in both directions. The session exists while there is a
+ * link or an open request.
+ */
 export class PeerSession {
   up = false;
   wanted = false;
   readonly watches: Map<number, OutgoingWatch> = new Map();
   readonly pokes: Map<number, OutgoingPoke> = new Map();
-  /** The barriers that we asked for, oldest first. */
+  /** The flush barriers that this node sent and that have not completed, by number, oldest first. */
   readonly barriers: Map<number, OutgoingBarrier> = new Map();
   readonly subscribers: Map<number, Subscriber> = new Map();
   /** Watches of the peer that we refused on this link. */
   readonly refused: Map<number, WatchMessage> = new Map();
-  /** Facts that wait for the peer to read. Made with its first subscription. */
+  /** Facts that wait for a congested link to the peer. Created with the peer's first subscription. */
   backlog: FactBacklog | undefined;
   /**
-   * The peer's watches that are active or unanswered. One that the peer has left counts while it waits in an agent's
-   * queue.
+   * The number of the peer's watches that are active or unanswered, for `maxWatchesPerPeer`. A watch that the peer has
+   * left still counts while it waits in an agent's queue.
    */
   watchesServed = 0;
   /** The peer's pokes that we have not answered yet. */
   pokesServed = 0;
-  /** Address records that came over this link. */
+  /**
+   * The number of address records received on the current link, which is limited because each costs a signature check.
+   */
   records = 0;
   /** Find requests sent on this link. Each allows the peer one more address record. */
   finds = 0;
@@ -78,7 +83,10 @@ export class PeerSession {
     return this.#last;
   }
 
-  /** Whether nothing is open in either direction. Refused watches count, since one may arrive before `up` is set. */
+  /**
+   * Whether nothing is open in either direction. The peer's refused watches count as open, since one may arrive before
+   * `up` is set and must not be forgotten.
+   */
   get isIdle(): boolean {
     const isAsking = this.watches.size + this.pokes.size + this.barriers.size > 0;
     return !isAsking && this.watchesServed + this.pokesServed + this.refused.size === 0;

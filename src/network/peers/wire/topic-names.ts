@@ -9,15 +9,18 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
 import { TOPIC_NAME_BYTES } from './messages.ts';
 
-/** The most names cached for one peer (our choice: more than anybody runs topics). A full cache is cleared. */
+/**
+ * The most blinded topic names cached for one peer (our choice: more topics than any node runs). A full cache is
+ * cleared.
+ */
 const MAX_KNOWN = 4_096;
 /**
- * The most peers with cached names (our choice: far more than have a link). The others are peers that this node only
- * tried to reach.
+ * The most peers whose blinded topic names are cached (our choice: far more than can have a link, because peers that
+ * this node only tried to reach have entries too).
  */
 export const MAX_PEERS = 4_096;
 
-/** The cached names between this node and one peer. */
+/** The cached blinded topic names between this node and one peer. Each direction has its own. */
 interface Names {
   /** This node's name for each topic. `theirs` holds the peer's. */
   readonly ours: Map<string, string>;
@@ -69,7 +72,10 @@ export class TopicNames {
     return [...this.#running()].reverse().find((topic) => !theirs.has(topic) && this.by(peer, topic) === name);
   }
 
-  /** Resolves one of this node's own names, which a peer that does not know the topic echoes in its refusal. */
+  /**
+   * Finds the topic for one of this node's own blinded names, which a peer that does not know the topic echoes in its
+   * refusal.
+   */
   returned(peer: PeerId, name: string): string | undefined {
     for (const [topic, ours] of this.#between(peer).ours) if (ours === name) return topic;
     return undefined;
@@ -90,7 +96,10 @@ export class TopicNames {
   }
 }
 
-/** The first half of HMAC-SHA-256 of both ids, with the topic as its key. */
+/**
+ * The blinded name of a topic in messages from one peer to another: the first half of an HMAC-SHA-256 of both peer ids,
+ * keyed with the topic.
+ */
 export function nameOf(topic: string, from: PeerId, to: PeerId): string {
   const [key, ids] = [new Uint8Array(ID_BYTES), new Uint8Array(2 * ID_BYTES)];
   writeHex(topic, key, 0);
