@@ -89,7 +89,7 @@ export function useFile<T>(group: Group<T>, attachment: Attachment | undefined):
       stop();
       if (url !== undefined) URL.revokeObjectURL(url);
     };
-    // `attachment` is no dependency, because every new message object brings a new one for the same file.
+    // `attachment` is not in the dependency list, because each new message object has a new one for the same file.
   }, [group, file, type]);
   return shown.file === file ? shown : NOTHING;
 }

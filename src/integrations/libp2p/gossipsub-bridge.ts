@@ -31,9 +31,9 @@ export interface GossipsubBridgeOptions {
   readonly waitMs?: number;
 }
 
-/** Message ids that each end retains for deduplication (our choice: 2 MB). */
+/** The most content hashes that each end of a bridge retains for deduplication (our choice: they take 2 MB). */
 const MAX_SEEN = 10_000;
-/** go-libp2p accepts 1 MiB, including the message's envelope. */
+/** The largest message to publish on gossipsub. go-libp2p accepts 1 MiB, which must include the message's envelope. */
 const MAX_MESSAGE_BYTES = 1_000_000;
 
 /**
@@ -86,7 +86,10 @@ class DeduplicatingEnd implements BridgeEnd {
     return this.#seen.has(idOf(bytes));
   }
 
-  /** Marks the bytes as seen before publishing, so that no duplicate crosses meanwhile. A failure clears the mark. */
+  /**
+   * Marks the bytes as seen before publishing, so that no duplicate crosses meanwhile. If publishing fails, they are
+   * forgotten again.
+   */
   async publishCopy(message: Parameters<BridgeEnd['publishCopy']>[0]): Promise<Published> {
     this.#remember(message.bytes);
     let isThere = false;

@@ -85,7 +85,9 @@ async function dial(libp2p: Libp2pNode, address: string, signal: AbortSignal): P
   }
 }
 
-/** @returns the libp2p peer id, and the multiaddr that follows it in the address, which may be empty */
+/**
+ * Splits a `libp2p://` address into the libp2p peer id and the multiaddr that follows it (`place`), which may be empty.
+ */
 function parse(address: string): { readonly id: string; readonly place: string } {
   const [, id, place = ''] = /^libp2p:\/\/([^/]+)(.*)$/.exec(parseAddress(address).url) ?? [];
   if (id === undefined)

@@ -1,4 +1,7 @@
-/** Reference-counted gossipsub subscriptions. Bridges to one topic share one, which is renewed when libp2p restarts. */
+/**
+ * Reference-counted gossipsub subscriptions. Bridges to the same topic share a subscription, which is renewed when
+ * libp2p restarts.
+ */
 import { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './libp2p-types.ts';

@@ -18,13 +18,19 @@ import { kindOf } from './message-kind.ts';
 
 /** The minimum interval between two updates of the local state, in ms. */
 const THROTTLE_MS = 50;
-/** The delay of a reply to a query, in ms per known client. All replies together stay within 20 a second. */
+/**
+ * The delay before this device answers a query for awareness states, in ms per known client. So the replies of all
+ * devices together stay within 20 a second.
+ */
 const ANSWER_MS = 50;
 /** The largest awareness update: a payload of 64 KiB, less its signature, encryption overhead and kind. */
 const MAX_BYTES = 65_320;
-/** Awareness clocks above this are timestamps, as ours are. Version 0.1.0 restarts at 0 whenever a document opens. */
+/**
+ * Awareness clocks above this value are timestamps, as this release uses. Release 8aa7245 instead restarts its clock at
+ * 0 whenever a document opens.
+ */
 const FIRST_CLOCK = 1e12;
-/** The payload that asks the other devices for their states. */
+/** The payload that asks the other devices for their awareness states. */
 const QUERY = null;
 /** The last awareness clock of each document that was open in this process. */
 const lastClocks = new WeakMap<object, number>();
@@ -40,14 +46,17 @@ export class Cursors {
   /** The person that each device belongs to. */
   #people: ReadonlyMap<PeerId, Person> = new Map();
   #online: ReadonlySet<PeerId> = new Set();
-  /** This instance's entry in `group.companions`. For each name, the group holds only the one registered last. */
+  /**
+   * This instance's entry in `group.companions`, by which the group withdraws the cursor when it closes. For each
+   * document name, the group holds only the entry registered last.
+   */
   readonly #companion: Companion = { finish: () => this.leave(), restored: () => undefined };
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The time at which `#timer` fires, by `performance.now`. */
   #timerMs = 0;
   /** Whether other devices may be showing this device's cursor. */
   #isShown = false;
-  /** Whether the app was warned that the current state cannot be sent. */
+  /** Whether the app was warned that the current local awareness state cannot be sent. */
   #isWarned = false;
   #maxBytes = MAX_BYTES;
 
@@ -57,17 +66,20 @@ export class Cursors {
     this.#name = name;
     this.#kind = kindOf(`see/${name}`);
     this.#awareness = awareness;
-    // Members ignore a clock below the last one they saw from this client, which may have opened the document before.
+    // Members ignore an awareness update whose clock is below the last one that they saw from this client. The client
+    // may have opened the document before, so its clock starts above any earlier value.
     const mine = awareness.meta.get(awareness.clientID);
     const last = Math.max(mine?.clock ?? 0, lastClocks.get(awareness.doc) ?? 0);
     if (mine !== undefined) mine.clock = Math.max(last + 1, Date.now());
     const changed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (origin === this || !Object.values(changes).flat().includes(awareness.clientID)) return;
-      // Lexical clears the state when its tab closes, which leaves no time for throttling.
+      // The Lexical editor clears the awareness state when its tab closes, so a removal is sent at once, without
+      // throttling.
       if (awareness.getLocalState() === null) this.#sendState();
       else this.#scheduleSend();
     };
-    // Yjs renews each state every 15 s. Only members on version 0.1.0 need that, and those who saw this cursor hide.
+    // Yjs renews the local awareness state every 15 s. A renewal is sent only if a member on release 8aa7245 is online,
+    // which would time the cursor out, or if the cursor was withdrawn and must reappear.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
     };
@@ -103,14 +115,17 @@ export class Cursors {
     await this.#hide();
   }
 
-  /** Withdraws the local cursor until the next change or renewal, since the user may stay in the tab after all. */
+  /**
+   * Withdraws the local cursor from the other devices. The next change or renewal shows it again, since the user may
+   * cancel the closing of the tab.
+   */
   async #hide(): Promise<void> {
     if (!this.#isShown) return;
     this.#isShown = false;
     await this.#sendEphemeral(encodeAwarenessUpdate(this.#awareness, [this.#awareness.clientID], new Map()));
   }
 
-  /** Schedules sending the local state. Changes until then coalesce. */
+  /** Schedules sending the local awareness state. Changes until then go out as one update. */
   #scheduleSend(delayMs: number = THROTTLE_MS): void {
     const atMs = performance.now() + delayMs;
     if (this.#timer !== undefined && this.#timerMs <= atMs) return;
@@ -161,7 +176,7 @@ export class Cursors {
     } catch (error) {
       const code = error instanceof HearsayError ? error.code : undefined;
       if (this.#stops.length === 0 || data === QUERY) return;
-      // This node's limit on payloads is below the default.
+      // `HEARSAY_TOO_LARGE` means that this node's payload limit is below the default, so the size limit is lowered.
       if (code === 'HEARSAY_TOO_LARGE') this.#maxBytes = data.length - 1;
       if (code === 'HEARSAY_TOO_LARGE' || code === 'HEARSAY_OVERLOADED') this.#scheduleSend();
     }
@@ -176,7 +191,7 @@ export class Cursors {
     this.#scheduleSend(ANSWER_MS * this.#clients.size);
   }
 
-  /** @returns whether the device shows a cursor */
+  /** Applies another device's awareness update. @returns whether that device now shows a cursor */
   #applyRemote(device: PeerId, update: Uint8Array): boolean {
     try {
       if (!this.#isAboutItself(device, update)) return false;
@@ -187,7 +202,7 @@ export class Cursors {
         this.#awareness.meta.get(client)!.lastUpdated = Infinity;
         return true;
       }
-      // The device closed the document.
+      // The update removed the device's awareness state, which means that it closed the document.
       this.#clients.delete(device);
       if ((this.#awareness.meta.get(client)?.clock ?? 0) < FIRST_CLOCK) this.#awareness.meta.delete(client);
       return false;
@@ -202,7 +217,8 @@ export class Cursors {
     const [count, client] = leadingVarints(update);
     if (count !== 1 || client === undefined || client === this.#awareness.clientID) return false;
     if (client === this.#clients.get(device)) return true;
-    // A late removal for a client that the device has replaced by reopening the document.
+    // Ignore a removal (state `null`) for another client id than the device's current one: it is late, and the device
+    // has reopened the document since.
     if (String.fromCharCode(...update.subarray(-4)) === 'null') return false;
     if (this.#awareness.states.has(client)) return false;
     this.#drop(device);
@@ -230,7 +246,8 @@ export class Cursors {
     const before = this.#online;
     this.#online = online;
     for (const device of before) if (!online.has(device)) this.#drop(device);
-    // A device came online, or this one did, so resend the local state.
+    // A device that has just come online has not seen this cursor, so the local awareness state is sent again. The same
+    // applies if this device has reconnected.
     if ([...online].some((device) => !before.has(device))) this.#scheduleSend(ANSWER_MS * this.#clients.size);
   }
 }

@@ -16,35 +16,46 @@ export interface DocumentPort {
   found(changes: readonly Uint8Array[]): void;
 }
 
-/** The longest document name in a key, in bytes. A key has at most 256, which include an item's hash. */
+/**
+ * The longest document name that appears unhashed in a storage key, in bytes. A storage key has at most 256 bytes, and
+ * must also hold the hash of an item of the update log.
+ */
 const MAX_KEY_BYTES = 160;
-/** The log is compacted from this many items on, if its updates are as large as the snapshot (our choice). */
+/**
+ * The document's update log is compacted into a snapshot from this many items on, if the updates are together as large
+ * as the last snapshot (our choice).
+ */
 const MIN_ITEMS = 200;
-/** The log is always compacted at this many items, which take 50 ms to load (our choice). */
+/** The document's update log is always compacted at this many items, which take 50 ms to load (our choice). */
 const MAX_ITEMS = 2_000;
 /** The approximate storage overhead of one item. */
 const ITEM_OVERHEAD_BYTES = 100;
 /** A snapshot that was too large to save is retried after this time, or once it has shrunk (our choice). */
 const FULL_RETRY_MS = 10_000;
-/** The key suffix with which version 0.1.0 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
+/** The key suffix with which release 8aa7245 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
 const LEGACY_PIECE = /^\d{9}$/;
 
 export class DocumentOnDisk {
   readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #port: DocumentPort;
-  /** The prefix of this document's keys. Slashes in the name are escaped, so no other document's keys share it. */
+  /**
+   * The prefix of this document's storage keys. Slashes in the name are escaped, so no other document's keys share it.
+   */
   readonly #prefix: string;
   readonly #keys = new Set<string>();
-  /** The hash of the log's last item. */
+  /** The hash of the last item in the document's update log, to which the next item links. */
   #head: string | undefined;
   /** The size of the last snapshot. `#changedBytes` is the size of the updates after it. */
   #snapshotBytes = 0;
   #changedBytes = 0;
   #changes: Uint8Array[] = [];
-  /** Set when an update is not on disk, or the disk has a legacy or forked log. Only a snapshot repairs that. */
+  /**
+   * Set when an update is not on disk, or the stored update log is forked, has gaps, or is in the format of release
+   * 8aa7245. Only a snapshot repairs these cases.
+   */
   #needsSnapshot = false;
-  /** Set when the store may have been replaced, so that the next write reads it first. */
+  /** Set when the group's saved data may have been replaced, so that the next write rereads the update log first. */
   #isStale = false;
   #next: Promise<void> | undefined;
   #latest: Promise<void> = Promise.resolve();
@@ -92,13 +103,13 @@ export class DocumentOnDisk {
     return this.#changes.length > 0 || this.#needsSnapshot ? this.#queue() : this.#latest;
   }
 
-  /** Rereads the log, because the store was replaced or reloaded. */
+  /** Rereads the document's update log, because the group's saved data was replaced or reloaded. */
   restored(): void {
     this.#isStale = true;
     this.#queue().catch(() => undefined);
   }
 
-  /** Schedules a write after the running one. Calls until it starts share it. */
+  /** Schedules a write to disk after the running one. All callers share that write until it starts. */
   #queue(): Promise<void> {
     this.#next ??= this.#latest = this.#latest
       .catch(() => undefined)
@@ -147,7 +158,7 @@ export class DocumentOnDisk {
     this.#isWarned = false;
   }
 
-  /** Appends an item. A snapshot deletes all earlier items in the same commit. */
+  /** Appends an item to the document's update log. A snapshot deletes all earlier items in the same commit. */
   async #add(item: ChainItem): Promise<void> {
     const bytes = writeItem(item);
     const hash = shortHash(bytes);
@@ -176,7 +187,10 @@ export class DocumentOnDisk {
   }
 }
 
-/** Escapes a name's slashes. A name too long for a key becomes `%` and its hash, which no escaped name equals. */
+/**
+ * Turns a document name into part of a storage key, by escaping its slashes. A name that is too long becomes `%` and
+ * its hash, which no escaped name equals.
+ */
 function keyOf(name: string): string {
   const escaped = name.replace(/[%/]/g, encodeURIComponent);
   const bytes = new TextEncoder().encode(escaped);

@@ -41,7 +41,7 @@ export class HearsayProvider extends ProviderEmitter {
   #cursors: Cursors | undefined;
   /** Saves local edits while the provider is disconnected, when the shared document and the cursors are detached. */
   #draft: OfflineDraft | undefined;
-  /** Like `whenSynced`, but for the latest connection. */
+  /** Like `whenSynced`, but renewed each time that `connect` reattaches the document to the group. */
   #joined: Promise<void>;
   #isConnected = true;
   #isSynced = false;
@@ -126,7 +126,7 @@ export class HearsayProvider extends ProviderEmitter {
     void this.#emitState();
   }
 
-  /** Disconnects the document, as closing the group or destroying the document does. It stays on disk. */
+  /** Disconnects the document, as closing the group or destroying the document does. The document stays on disk. */
   destroy(): void {
     if (this.#isDestroyed) return;
     this.#isDestroyed = true;
@@ -153,8 +153,9 @@ export class HearsayProvider extends ProviderEmitter {
   }
 
   /**
-   * Emits `status` and `sync` asynchronously, so that a listener added right after the call gets them. React may
-   * unmount and remount a component synchronously; such a disconnect and connect cancel out.
+   * Emits `status` and `sync` asynchronously, so that a listener added right after the constructor, `connect` or
+   * `disconnect` gets them. React may unmount and remount a component synchronously; such a disconnect and connect
+   * cancel out.
    */
   async #emitState(): Promise<void> {
     const report = (this.#latestReport = {});

@@ -17,8 +17,8 @@ export type { ProviderEvents } from './provider-events.ts';
 const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();
 
 /**
- * A document of the group, the same one at each call until you destroy it. It fills a moment later, so observers that
- * you add at once see everything.
+ * Opens a Yjs document of the group. Each call returns the same `Y.Doc` until you destroy it. Its content loads a
+ * moment later, so observers that you add at once see everything.
  * @param name for more than one document in a group
  * @example const list = openDoc(trip).getArray<string>('shopping');
  */

@@ -1,11 +1,11 @@
 /** Derives the `kind` of a document's ephemeral messages from its name. */
 import { shortHash } from '../../groups/keys/group-crypto.ts';
 
-/** Members neither accept nor forward an ephemeral message with a longer kind. */
+/** The longest `kind` (type label) of an ephemeral message. Members neither accept nor forward a longer one. */
 export const MAX_KIND_CHARACTERS = 80;
 const encoder = new TextEncoder();
 
-/** @returns the name itself, or its hash if the name is too long for a kind */
+/** The `kind` (type label) of a document's ephemeral messages: the name itself, or its hash if the name is too long. */
 export function kindOf(name: string): string {
   return name.length <= MAX_KIND_CHARACTERS ? name : `~${shortHash(encoder.encode(name))}`;
 }

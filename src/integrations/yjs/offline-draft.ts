@@ -6,7 +6,7 @@ import { yjsOf } from './yjs-instance.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
 import { mergeChanges } from './merge-updates.ts';
 
-/** The key of a document's draft in `group.companions`. */
+/** The name under which a document's {@link OfflineDraft} is registered in `group.companions`. */
 export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
 }
@@ -41,7 +41,7 @@ export class OfflineDraft implements Companion {
   }
 
   async finish(): Promise<void> {
-    // The group has emitted `not-saved` for a failed save.
+    // A failed save is ignored here, because the group has already emitted `not-saved` for it.
     await this.whenSaved().catch(() => undefined);
   }
 
@@ -51,7 +51,10 @@ export class OfflineDraft implements Companion {
     this.#changed();
   }
 
-  /** The first edit saves a snapshot beside the existing log, so nothing has to be read and nothing is overwritten. */
+  /**
+   * Saves an edit made while disconnected. The first edit saves a snapshot beside the document's existing update log,
+   * so nothing has to be read and nothing is overwritten.
+   */
   readonly #changed = (update?: Uint8Array): void => {
     if (this.#disk !== undefined) return this.#disk.save(update);
     const yjs = yjsOf(this.#doc);

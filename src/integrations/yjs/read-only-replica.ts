@@ -1,14 +1,17 @@
 /**
- * Enforces the reader role on a Yjs document. The group shares this replica instead of the app's `Y.Doc`. It gets the
- * members' updates, and none that the app makes while its user is a reader. So a reader still forwards and saves the
- * document.
+ * Enforces the reader role on a Yjs document. The group shares this replica instead of the app's `Y.Doc`. The replica
+ * gets the members' updates, and none that the app makes while its user is a reader. So a reader still forwards and
+ * saves the document.
  */
 import type * as Y from 'yjs';
 import type { Yjs } from './yjs-instance.ts';
 
 export interface ReadOnlyReplicaPort {
   readonly yjs: Yjs;
-  /** The transaction origins of updates from the group. The app's observers see the first one. */
+  /**
+   * The Yjs transaction origins that mark updates from the group. Updates are applied to the app's document with the
+   * first.
+   */
   readonly origins: ReadonlySet<unknown>;
   isReader(): boolean;
   /** Called at the first local edit that is withheld from the group. */
@@ -57,7 +60,7 @@ export class ReadOnlyReplica {
     if (this.isBehind && !this.#hasWarned) port.withheld();
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
-    // After a promotion, a new edit depends on the withheld ones, so they are sent with it.
+    // Once the user is no longer a reader, a new edit depends on the edits withheld so far, so those are sent with it.
     const unsent = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
     yjs.applyUpdate(this.doc, unsent, this);
   };

@@ -25,17 +25,24 @@ import { ReadOnlyReplica } from './read-only-replica.ts';
 
 /** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
 const MAX_LIVE_BYTES = 32_768;
-/** The largest value that syncs. Members accept deltas of up to 4 MiB, and a part holds other updates, too. */
+/**
+ * The largest single value in a Yjs document that can sync. Members accept up to 4 MiB in one part of an anti-entropy
+ * delta, and a part holds other updates too.
+ */
 const MAX_VALUE_BYTES: number = 3.5 * 2 ** 20;
-/** How long `whenSynced` waits for the next part of a delta. `MAX_SYNC_MS` bounds the whole wait. */
+/** How long `whenSynced` waits for the next part of an anti-entropy delta. `MAX_SYNC_MS` bounds the whole wait. */
 const SYNC_MS = 5_000;
 const MAX_SYNC_MS = 60_000;
-/** The minimum interval between the resyncs that updates with missing dependencies trigger (our choice). */
+/**
+ * The minimum interval between two extra rounds of anti-entropy, which an update with missing dependencies triggers
+ * (our choice).
+ */
 const RESYNC_MS = 1_000;
 /** How long the replica still serves members after the last local `Y.Doc` has detached (our choice). */
 const LINGER_MS = 5_000;
 /**
- * The property of a `Y.Doc` that lists its shared documents. A global symbol, so a second copy of this module finds it.
+ * The property of a `Y.Doc` that lists the {@link SharedDocument}s to which it was attached. A global symbol, so that a
+ * second copy of this module finds it.
  */
 const SHARED_AS = Symbol.for('hearsay/yjs');
 
@@ -44,14 +51,20 @@ type Summary = readonly [vector: Uint8Array, state: string];
 interface Attached {
   /** The app's document, or the read-only replica's document that stands in for it. */
   doc: Y.Doc;
-  /** Set once the app has attached or changed the document as a reader. */
+  /**
+   * The replica that the group shares in place of the app's document. Set once the app has attached or changed the
+   * document while its user is a reader.
+   */
   copy?: ReadOnlyReplica;
   /** Removes the listener that watches for a reader's edits. */
   unguard?: () => void;
   readonly yjs: Yjs;
   /** The attached providers. The first is the transaction origin of remote updates. */
   readonly origins: Set<unknown>;
-  /** Stops observing the document. `undefined` until the document has joined, and so has the local state. */
+  /**
+   * Removes the listener for the document's updates. `undefined` until `#join` has merged the document with the stored
+   * state.
+   */
   stop: (() => void) | undefined;
 }
 
@@ -65,7 +78,10 @@ export class SharedDocument implements Companion {
   readonly #disk: DocumentOnDisk;
   readonly #attached = new Map<Y.Doc, Attached>();
   readonly #subscription: { unsubscribe(): void };
-  /** The attached document that represents all that are in sync. The last one keeps this role after it detaches. */
+  /**
+   * The attached `Y.Doc` from which snapshots, summaries and deltas are computed; all others are kept equal to it. The
+   * last one keeps this role after it detaches.
+   */
   #primary: Attached | undefined;
   #shared: Shared | undefined;
   /** Local updates that have not been broadcast yet. */
@@ -78,7 +94,9 @@ export class SharedDocument implements Companion {
   #isTooLarge = false;
   #isForwarding = false;
   #cancelEnd: () => void = () => undefined;
-  /** The state hash of each `Y.Doc` when it detached. Its later edits are not saved. */
+  /**
+   * The hash of each `Y.Doc`'s content when it detached, by which `whenSaved` detects later edits, which are not saved.
+   */
   readonly #left = new WeakMap<Y.Doc, string>();
   readonly #replica: Replica = {
     summary: () => this.#currentSummary,
@@ -115,7 +133,7 @@ export class SharedDocument implements Companion {
   }
 
   /**
-   * Syncs a `Y.Doc` from the next microtask on, so that an observer added right after the call sees every update.
+   * Syncs a `Y.Doc` from the next microtask on, so that an observer added right after `attach` sees every update.
    * @param origin the transaction origin for remote updates
    * @returns resolves when the document has the stored updates, and those of the members who are online
    * @throws HearsayError if an unknown instance of Yjs created the document
@@ -159,10 +177,11 @@ export class SharedDocument implements Companion {
 
   /**
    * Resolves when all updates so far are on disk. Rejects if they cannot be saved.
-   * @param doc if given, the call also rejects if this document has edits that were withheld, or made after it detached
+   * @param doc if given, the promise also rejects if this document has edits that were withheld because the user is a
+   *   reader, or that were made after it detached
    */
   async whenSaved(doc?: Y.Doc): Promise<void> {
-    // A document that was just attached joins in the next microtask.
+    // `attach` merges a new document only in the next microtask, so wait for that before asking what is saved.
     await Promise.resolve();
     await this.#disk.whenSaved();
     if (doc === undefined) return;
@@ -184,7 +203,7 @@ export class SharedDocument implements Companion {
       for (const attached of this.#attached.values()) this.#join(attached);
       await this.#disk.whenSaved();
     } catch {
-      // The group has emitted `not-saved` for a failed save.
+      // A failed save is ignored here, because the group has already emitted `not-saved` for it.
     }
   }
 
@@ -261,14 +280,14 @@ export class SharedDocument implements Companion {
     attached.unguard = () => doc.off('beforeTransaction', look);
   }
 
-  /** Takes the edits of a document that detaches before it has joined. */
+  /** Merges and saves the edits of a `Y.Doc` that detaches before `#join` has run for it, so that they are not lost. */
   #takeFrom(attached: Attached): void {
     if (attached.doc.store.clients.size === 0) return;
     const copy = copyOf(attached);
     try {
       this.#join(copy);
     } catch {
-      // The group is closed.
+      // The merge fails if the group is closed, and then the edits cannot be saved.
     }
     copy.stop?.();
   }
@@ -278,7 +297,10 @@ export class SharedDocument implements Companion {
     return this.#primary !== undefined && [...this.#attached.values()].includes(this.#primary);
   }
 
-  /** The app may go on editing a detached document, so its state is copied before its next transaction. */
+  /**
+   * Keeps the content of the last detached `Y.Doc` for serving members. The app may go on editing that document, so its
+   * content is copied before its next transaction.
+   */
   #frozen(attached: Attached): Attached {
     attached.doc.once('beforeTransaction', () => {
       if (this.#primary === attached && !this.#isOpen) this.#primary = copyOf(attached);
@@ -307,7 +329,10 @@ export class SharedDocument implements Companion {
     if (isOurs && this.#unsent.push(update) === 1) void this.#broadcast();
   }
 
-  /** Broadcasts small updates once their save has ended. Larger ones are left to anti-entropy. */
+  /**
+   * Broadcasts the unsent local updates as one ephemeral message, once the attempt to save them has ended. If they are
+   * too large, anti-entropy delivers them instead.
+   */
   async #broadcast(): Promise<void> {
     await this.#disk.whenSaved().catch(() => undefined);
     const unsent = this.#unsent.splice(0);
@@ -349,25 +374,27 @@ export class SharedDocument implements Companion {
     return this.#revision !== before;
   }
 
-  /** Sharing the replica again makes the group run anti-entropy with all neighbours. */
+  /**
+   * Starts anti-entropy with all neighbours, by sharing the replica with the group again. At most once per `RESYNC_MS`.
+   */
   #requestResync(): void {
     if (performance.now() < this.#resyncedMs + RESYNC_MS) return;
     this.#resyncedMs = performance.now();
     this.#group.share(this.#name, this.#replica);
   }
 
-  /** Merges updates that were found on disk after the store was replaced. */
+  /** Merges updates that were found on disk after the group's saved data was replaced or reloaded. */
   #found(changes: readonly Uint8Array[]): void {
     this.#summary = undefined;
     if (!this.#isOpen) this.#primary = copyOf(this.#primary!, changes);
     else applyAll(this.#primary!, changes);
   }
 
-  /** Returns the next part of the delta for a peer with the summary `theirs`. */
+  /** Returns the next part of the anti-entropy delta for a peer whose summary of the document is `theirs`. */
   #missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const [vector, state] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
     if (state === this.#currentSummary[1]) return undefined;
-    // Restart the linger timer, so that the peer has time to fetch the remaining parts.
+    // If no `Y.Doc` is attached, postpone the release of this replica, so that the peer can fetch the remaining parts.
     if (!this.#isOpen) void this.#endSoon();
     const { doc, yjs } = this.#primary!;
     const part = nextPart(yjs, doc, isBytes(vector) ? vector : undefined, {
@@ -409,7 +436,10 @@ export class SharedDocument implements Companion {
   }
 }
 
-/** A state vector covers only insertions, so the summary adds a hash that also covers deletions. */
+/**
+ * The summary of a document for anti-entropy: its Yjs state vector, which covers only insertions, and a hash that also
+ * covers deletions.
+ */
 function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {
   return [yjs.encodeStateVector(doc), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];
 }

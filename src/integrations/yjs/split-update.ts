@@ -15,7 +15,7 @@ export interface UpdatePart {
 }
 
 export interface PartLimits {
-  /** The approximate size of a part. A single value may exceed it. */
+  /** The approximate size limit of one part of a delta. A single value may exceed it. */
   readonly maxBytes: number;
   /** The size of the largest value that is sent at all. */
   readonly maxValueBytes: number;
@@ -24,10 +24,10 @@ export interface PartLimits {
 /** The writer's position in the structs of one Yjs client. */
 interface ClientCursor {
   readonly structs: readonly Struct[];
-  /** The receiver's clock for this client, before this part. */
+  /** The receiver's Yjs clock for this client, before it applies the part of the delta that is being written. */
   readonly fromClock: number;
   readonly fromIndex: number;
-  /** The receiver's clock for this client, after this part. */
+  /** The receiver's Yjs clock for this client, once it has applied the structs written so far. */
   clock: number;
   index: number;
   /** Whether the next struct is too large, or depends on one that is. */
@@ -35,12 +35,12 @@ interface ClientCursor {
   readonly written: Uint8Array[];
 }
 
-/** The smallest piece into which a value is split to fill a part (our choice). */
+/** The smallest piece into which a text or list is split, to fill up one part of a delta (our choice). */
 const MIN_PIECE_BYTES = 1_024;
 
 /**
- * Encodes the first part that a peer with this state vector needs. A deletion travels with the text that it deletes;
- * deletions in text that the peer already has come with the last part.
+ * Encodes the first part of the delta that a peer with this state vector needs. A deletion travels with the text that
+ * it deletes; deletions in text that the peer already has come with the last part.
  * @param vector `undefined` for a peer that has nothing
  */
 export function nextPart(yjs: Yjs, doc: Y.Doc, vector: Uint8Array | undefined, limits: PartLimits): UpdatePart {
@@ -84,9 +84,9 @@ class PartWriter {
     };
   }
 
-  /** Writes one client's structs, each after its dependencies, until the part is full. */
+  /** Writes one Yjs client's structs, each after its dependencies, until this part of the delta reaches `maxBytes`. */
   #fill(client: number): void {
-    // A stack of clients, each waiting for a struct of the next.
+    // A stack of Yjs clients, in which the next struct of each depends on an unwritten struct of the one above it.
     const waiting = [client];
     while (!this.#isFull) {
       const cursor = this.#cursors.get(waiting.at(-1)!)!;
@@ -114,7 +114,8 @@ class PartWriter {
   #take(cursor: ClientCursor, struct: Struct): boolean {
     const offset = cursor.clock - struct.id.clock;
     const room = Math.max(this.#limits.maxBytes - this.#bytes, MIN_PIECE_BYTES);
-    // A character takes at least one byte. The size of other values is known only after encoding.
+    // Finds by doubling and halving how much of the struct fits. Text starts at one character per free byte. Other
+    // values start at one element, because their size is known only after encoding.
     let end = cutAt(struct, offset, offset + (isText(struct) ? room : 1));
     let bytes = this.#encoded(struct, offset, end);
     while (bytes.length < room / 2 && end < struct.length) {
@@ -142,7 +143,8 @@ class PartWriter {
   }
 
   /**
-   * The delete set: the number of clients, then for each its id, its number of ranges, and their clocks and lengths.
+   * The Yjs delete set of this part of the delta, as the numbers to encode: the number of clients, then for each its
+   * id, its number of ranges, and their clocks and lengths.
    */
   #deletions(): readonly number[] {
     const cursors = [...this.#cursors];
@@ -151,7 +153,7 @@ class PartWriter {
       const ranges = isLast ? deletedIn(cursor, 0, 0) : deletedIn(cursor, cursor.fromIndex, cursor.fromClock);
       return ranges.length === 0 ? [] : [[client, ranges]];
     });
-    // Neither `flat` nor spread: there may be a million numbers.
+    // A plain loop instead of `flat` or spread arguments, because there may be a million numbers.
     const numbers = [all.length];
     for (const [client, ranges] of all.sort(([a], [b]) => b - a)) {
       numbers.push(client, ranges.length / 2);
