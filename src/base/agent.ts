@@ -9,7 +9,7 @@ import type { Registers } from './register-crdt.ts';
 
 /**
  * The name under which an agent publishes data for subscribers: `/` and segments, such as `/notes/latest`. Paths that
- * start with `/~/` are reserved for wrappers.
+ * start with `/~/` are reserved for wrappers: agents that enclose another agent, as `withGossip` does.
  */
 export type Path = string;
 /** Your own label for a request or a timer, such as `/invite/bob`. The answer arrives under the same label. */
@@ -39,9 +39,10 @@ export type Sign =
   /**
    * Data on a watched path.
    * - `id`: set on rumors. Agents that store their state elsewhere can use it as a key.
-   * - `replayed`: the rumor was quarantined before an upgrade of the app, and is delivered now.
+   * - `replayed`: the app could not read the rumor when it arrived, so the node saved it, and delivers it now, after an
+   *   upgrade of the app.
    * - `by`: the author's device, proven by a signature, if the mark is `signed`.
-   * - `person`: the owner of that device, if known.
+   * - `person`: the user who owns the device `by`, if known.
    */
   | {
       readonly type: 'fact';
@@ -63,7 +64,7 @@ export type Sign =
   | { readonly type: 'poke-ack'; readonly refused?: RefusalReason };
 
 /**
- * The context of an event: who caused it, when, and what the agent has saved. Every handler gets it as its last
+ * The context of an event: who caused it, when, and what the agent has saved. Every handler gets the bowl as its last
  * argument.
  */
 export interface Bowl {
@@ -86,8 +87,8 @@ export interface Bowl {
   /** Whether `src` may administer this node: the node's own process, or a peer on the node's `admins` list. */
   readonly admin: boolean;
   /**
-   * Only in `onWatch` of `/~/gossip/source`: whether `src` has subscribed before, including in an earlier run. This
-   * does not prove that the answers to that subscription arrived.
+   * Only in `onWatch` of `/~/gossip/source`: whether `src` has subscribed before, including in an earlier run. `true`
+   * does not prove that the facts which the agent sent to that earlier subscription arrived.
    */
   readonly isReturning?: boolean;
   /**
@@ -95,43 +96,56 @@ export interface Bowl {
    */
   readonly group?: { me(): PeerId };
   /**
-   * For wrappers: an object whose identity is stable from one start of the agent to the next. Use it as a key for state
-   * in RAM.
+   * For wrappers: an object that is the same in every event from one start of the agent until it stops or restarts. Use
+   * it as a map key for state in RAM that must not outlive that run.
    */
   readonly run: object;
   /** For wrappers: looks a rumor up in the node's seen-set. The set is in RAM, so a lookup is cheap. */
   readonly seen: (id: RumorId) => Seen | undefined;
-  /** For wrappers: the peers that sent or offered a rumor to this node. They are remembered for about two minutes. */
+  /**
+   * For wrappers: the peers that sent a rumor to this node, or announced its id. The node remembers these peers for
+   * about two minutes.
+   */
   readonly tellers: (id: RumorId) => readonly PeerId[];
-  /** Signs for this agent, with the node's key: 64 bytes. Others check it with `verifyAgent`. */
+  /**
+   * Signs a message in this agent's name, with the node's Ed25519 identity key. Other nodes check the signature, of 64
+   * bytes, with `verifyAgent`.
+   */
   readonly sign: (message: Uint8Array) => Uint8Array;
   /** An unpredictable RNG. A sans-I/O core receives it at its start; tests and simulators supply a seeded one. */
   readonly random: Random;
-  /** For wrappers: the user's blocks and labels. Always up to date. */
+  /** For wrappers: the peers that the user has blocked, and the user's labels for friends. Always up to date. */
   readonly trust?: Trust | undefined;
-  /** For wrappers: the limits that they must enforce. */
+  /** For wrappers: the node's limits on the size and number of rumors, which the wrapper must enforce. */
   readonly limits: AgentLimits;
-  /** For wrappers: `false` if nothing observes the app's rumor streams, so that reporting counts is enough. */
+  /**
+   * For wrappers: `false` if nothing subscribes to the app's `published$`, `received$` or `relayed$`. The wrapper may
+   * then report counts in place of single rumors.
+   */
   readonly isFollowed?: boolean;
   /**
-   * For wrappers: throws if the host would refuse these effects. Call it before a step that cannot be undone. Values
-   * under reserved names do not count against the agent's limits.
-   * @returns the same effects. Return these, and the host does not encode their saved values again.
+   * For wrappers: throws if the agent host would refuse `effects`. Call it before a step that cannot be undone. Values
+   * saved under keys that start with `/~/` do not count against the agent's limits.
+   * @returns the same effects. If the handler returns this result, the host does not encode the saved values again.
    * @throws HearsayError `HEARSAY_BAD_EFFECT`, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`
    */
   readonly check: (effects: readonly Effect[]) => readonly Effect[];
 }
 
-/** The user's blocks, labels and gossip config. Each answer applies to all devices of a person. */
+/**
+ * The user's trust settings: blocked peers, labels for friends, and gossip config. Each answer applies to all devices
+ * of a person.
+ */
 export interface Trust {
   isBlocked(peer: PeerId): boolean;
   /** Whether the peer has the label. The user's own devices have every label. */
   hasLabel(peer: PeerId, label: string): boolean;
   /**
-   * The id of the peer's owner: the first device of the person who signed for this one. Known for the user and friends.
+   * The id of the person who owns the device `peer`, which is the id of that person's first device. Known only for the
+   * devices of the user and of friends.
    */
   personOf?(peer: PeerId): PeerId | undefined;
-  /** The config fields that the user has chosen for `agent`, on any device. */
+  /** The fields of the gossip config that the user has set for `agent` on any device, as CRDT registers. */
   choicesOf?(agent: string): Registers | undefined;
   /** Reasons why another of the user's devices may trust more people than this device does. */
   warnings?(): readonly AgentEvent[];
@@ -139,7 +153,7 @@ export interface Trust {
 
 /**
  * The node's limits that a wrapper must enforce. Quarantined rumors are of an unknown kind and wait for an upgrade of
- * the app. Held rumors wait for their proxy.
+ * the app. Held rumors were sent to a proxy (proxy passing), and stay saved in case the proxy does not publish them.
  */
 export interface AgentLimits {
   readonly maxPayloadBytes: number;
@@ -190,7 +204,8 @@ export type Effect =
 export interface FactEffect {
   readonly type: 'fact';
   /**
-   * The subscribers of these paths receive the fact. If empty, only the subscriber that `onWatch` is answering does.
+   * The paths whose subscribers receive the fact. If the list is empty, only the subscriber that `onWatch` is answering
+   * does.
    */
   readonly paths: readonly Path[];
   readonly mark: Mark;
@@ -202,8 +217,8 @@ export interface FactEffect {
 /** Effects for wrappers such as `withGossip`. An ordinary agent does not need them. */
 export type WrapperEffect =
   /**
-   * Calls `onWatch` again for the refused watches of one peer, or of all peers. A peer is notified only if its watch is
-   * now accepted.
+   * After a change of trust, calls `onWatch` again for the refused watches of one peer, or of all peers. A peer is
+   * notified only if its watch is now accepted.
    */
   | { readonly type: 'reconsider'; readonly paths: readonly Path[]; readonly peer?: PeerId }
   /** Merges an entry into the seen-set. `hops` only ever rises, and `relayed` is never cleared. */
@@ -221,7 +236,7 @@ export type WrapperEffect =
   | { readonly type: 'deliver'; readonly wire: Wire; readonly sign: Sign; readonly src: PeerId; readonly bytes: number }
   /**
    * Sets the forwarding policy.
-   * - `maxHops`: the most hops that rumors of other nodes may travel from here.
+   * - `maxHops`: the most hops that rumors of other nodes may travel from this node.
    * - `isSilent`: no rumor leaves this node.
    * - `isDiscreet`: the node soon forgets which peer sent which rumor.
    * - `isPublic`: anybody may subscribe, so a new subscriber also receives the latest rumors.
@@ -246,13 +261,16 @@ export interface PublishEffect {
   readonly hops: number;
   /** Whether the agent has already received the rumor. If not, the host delivers it to `onRumor`. */
   readonly had: boolean;
-  /** The peer that asked this node to publish the rumor. */
+  /** The peer that gave this node the rumor to publish, as in proxy passing. */
   readonly from?: PeerId;
-  /** Whether the rumor must be indistinguishable from one that this node forwards. */
+  /** Whether the rumor must look like one that this node only forwards, so that peers cannot tell where it began. */
   readonly isHidden: boolean;
 }
 
-/** A view of a rumor inside a frame: half an id, then the body. Valid only until the call that received it returns. */
+/**
+ * A view of a received rumor inside a network frame: the first 16 bytes of its id, then its body. The bytes are valid
+ * only until `readRumor` returns.
+ */
 export interface RawRumor {
   readonly bytes: Uint8Array;
   readonly idAt: number;
@@ -271,13 +289,19 @@ export interface ReadRumor {
   readonly id: RumorId;
   /** The delay before this node may forward the rumor: 0 for at once, `Infinity` for never. */
   readonly delayMs: number;
-  /** A lower bound on the hops that the rumor may travel from here, whatever its sender allowed. Usually 0. */
+  /**
+   * A lower bound on the hops that the rumor may travel from this node, whatever its sender allowed. Usually 0. It is 1
+   * for a rumor that this node holds for proxy passing, since its subscribers may get that rumor from nobody else.
+   */
   readonly leastReach: number;
   /** A report for the app, which is emitted even if the agent fails on the rumor. */
   readonly report?: Report | undefined;
 }
 
-/** Replaces the reports of single rumors while nothing observes the app's rumor streams. */
+/**
+ * A count of rumors, for metrics. A wrapper sends it in place of one report for each rumor while nothing subscribes to
+ * the app's `published$`, `received$` or `relayed$`.
+ */
 export interface CountReport {
   readonly type: 'counted';
   readonly what: 'published' | 'received' | 'relayed';
@@ -287,10 +311,13 @@ export interface CountReport {
 /** A notification from a wrapper to the app. */
 export type Report =
   | { readonly type: 'received' | 'relayed'; readonly rumor: Rumor }
-  /** The host fills in which peers received the published rumor, and which did not. */
+  /** This node has published a rumor. The agent host fills in which peers received it, and which did not. */
   | { readonly type: 'published'; readonly rumor: Rumor & Publication }
   | CountReport
-  /** The user has set fields of the config on this device, possibly to their current values. */
+  /**
+   * The user has set fields of the gossip config on this device, possibly to their current values. The node then shares
+   * the choice with the user's other devices.
+   */
   | { readonly type: 'chosen' }
   | { readonly type: 'config'; readonly config: unknown }
   | { readonly type: 'event'; readonly event: AgentEvent };
@@ -307,7 +334,7 @@ export interface Rumor<Mark_ extends Mark = Mark, Data = unknown> {
   readonly src: PeerId;
   /** The device that wrote a `signed` message, proven by its signature. */
   readonly by?: PeerId;
-  /** The owner of the device `by`, as in `heard.person`. Only on `received$`. */
+  /** The user who owns the device `by`, as in `heard.person`. Only on `received$`. */
   readonly person?: PeerId;
 }
 
@@ -323,17 +350,18 @@ export interface Publication {
    * follows later. `gossip-forbidden`: this pal subscribed, but `tell` does not allow it.
    */
   readonly refused: readonly { readonly peer: PeerId; readonly reason: string }[];
-  /** The message goes to a proxy first, so no subscriber has it yet. */
+  /** True if the message goes to a proxy first (the `pass` option), so that no subscriber has it yet. */
   readonly passed: boolean;
   /**
-   * The app has published or received the same data before. Equal data are the same message, so nobody gets it twice.
+   * True if the app has published or received the same data before. Equal data are the same message, so nobody gets it
+   * twice.
    */
   readonly known: boolean;
 }
 
 /**
- * A diagnostic event of an agent, from `app.events$`. The names are stable, and docs/reference/agents.md lists them. The other
- * fields give details.
+ * A diagnostic event of an agent, from `app.events$`. The names are stable, and docs/reference/agents.md lists them.
+ * The other fields give details.
  */
 export interface AgentEvent {
   /** The kind of event, such as `failed`, `lagged`, `bad-rumor` or `watch-refused`. */
@@ -347,8 +375,8 @@ export interface AgentEvent {
 }
 
 /**
- * A function that makes effects when the agent processes the emission, with the context of that moment. Useful in an
- * Observable, whose emissions queue like other events.
+ * A function that a handler returns or emits in place of effects. It is useful in an Observable, whose emissions queue
+ * like other events: the node calls the function when its turn comes, with the bowl of that moment.
  * @example
  * onInit: () => prices$.pipe(
  *   map((price) => ({ saved }) => save('highest', Math.max(price, Number(saved.get('highest') ?? 0)))),
@@ -403,8 +431,9 @@ export interface Agent {
   /** Called after another handler of this agent has failed, and its effects were dropped. */
   readonly onFail?: (error: Error, bowl: Bowl) => Effects;
   /**
-   * For wrappers: a run is over, because the agent stops or restarts. Must not throw.
-   * @param run the `run` of its contexts
+   * For wrappers: called when the agent stops or restarts, so that the wrapper can release its state in RAM. Must not
+   * throw.
+   * @param run the `bowl.run` of the run that has ended
    */
   readonly onStop?: (run: object) => void;
   /**
@@ -416,7 +445,8 @@ export interface Agent {
   /** For wrappers that gossip: handles a rumor that `readRumor` has decoded. */
   readonly onRumor?: (rumor: ReadRumor, bowl: Bowl) => Effects;
   /**
-   * For wrappers that gossip. With `false`, rumors only reach peers that are connected now, and leave nothing on disk.
+   * For wrappers that gossip. With `keepsRumors: false`, rumors only reach peers that are connected now, and leave
+   * nothing on disk.
    * @defaultValue true
    */
   readonly keepsRumors?: boolean;
@@ -435,11 +465,14 @@ export interface Agent {
 
 /** The app's view of the object that its agent wraps. */
 export interface WrappedObject {
-  /** The shared methods. A poke with one of these names as its mark calls it. */
+  /**
+   * The names of the shared methods, whose calls are gossiped to other nodes. A poke with such a name as its mark calls
+   * that method.
+   */
   readonly methods: readonly Mark[];
-  /** Whether a shared method is currently executing. */
+  /** Whether one of the object's shared methods, whose calls are gossiped, is executing now. */
   isInside(): boolean;
-  /** Takes the method's argument out of the data of a rumor. */
+  /** Extracts the argument of a method call from the data of the rumor that carries the call. */
   argumentOf(data: unknown): unknown;
 }
 

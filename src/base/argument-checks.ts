@@ -13,14 +13,20 @@ export function expectObject(field: string, value: unknown): void {
   expect(typeof value === 'object' && value !== null && !Array.isArray(value), field, 'to be an object', value);
 }
 
-/** Reads optional options. `lines.forEach(group.send)` passes an index in their place, which counts as none. */
+/**
+ * Checks an optional `options` argument, and returns `{}` if it is missing. An integer counts as missing, because
+ * `lines.forEach(group.send)` passes the index as the second argument.
+ */
 export function optionsOf<Options extends object>(given: Options | undefined): Partial<Options> {
   if (given === undefined || Number.isSafeInteger(given)) return {};
   expectObject('options', given);
   return given;
 }
 
-/** For a renamed option: returns the name that the caller used, so that errors can repeat it. Refuses both at once. */
+/**
+ * For a renamed option: returns the name that the caller used, so that errors can repeat it. Throws if the caller gave
+ * both the current and the former name.
+ */
 export function nameInUse<Options, Name extends keyof Options & string>(
   options: Options,
   name: Name,
@@ -36,12 +42,15 @@ export function expectText(field: string, value: unknown): void {
   expect(typeof value === 'string', field, 'to be a string', value);
 }
 
-/** Requires a string or a number. For names that only serve as keys, where programs also use numbers. */
+/** Requires a string or a number. Use it for names that only serve as lookup keys, for which apps also pass numbers. */
 export function expectKey(field: string, value: unknown): void {
   if (typeof value !== 'number') expectText(field, value);
 }
 
-/** Reads optional options that are all booleans. Text such as `'false'` must not count as a yes. */
+/**
+ * Checks an optional `options` argument whose fields are all booleans, and fills in the defaults. Other types throw, so
+ * that the string `'false'` does not count as true.
+ */
 export function flagsOf<Name extends string>(
   given: Readonly<Partial<Record<NoInfer<Name>, boolean | undefined>>> | undefined,
   defaults: Readonly<Record<Name, boolean>>,
@@ -59,7 +68,10 @@ export function expectFunction(field: string, value: unknown): void {
   expect(typeof value === 'function', field, 'to be a function', value);
 }
 
-/** Recognises an object by its methods, which also works for one of another realm or another copy of a package. */
+/**
+ * Requires an object with the methods `names`. Unlike `instanceof`, this duck typing also accepts an object from
+ * another JavaScript realm or from another copy of a package.
+ */
 export function expectMethods(field: string, value: unknown, what: string, ...names: readonly string[]): void {
   const fits = names.every((name) => typeof (value as Record<string, unknown> | undefined)?.[name] === 'function');
   expect(fits, field, `to be ${what}`, value instanceof Object ? value.constructor?.name : value);

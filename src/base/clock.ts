@@ -6,8 +6,8 @@ export interface Clock {
   /** Wall clock, ms since 1970. */
   now(): number;
   /**
-   * Calls `run` once, `delayMs` from now or a little later. Returns a function that cancels it; calling that twice is
-   * fine.
+   * Calls `run` once, `delayMs` from now or a little later. Returns a function that cancels the timer, and that is safe
+   * to call twice.
    */
   after(delayMs: number, run: () => void): () => void;
 }
@@ -15,7 +15,10 @@ export interface Clock {
 /** The longest delay of a Node timer. Longer ones would fire at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** Delays up to this length end before a wake from sleep would be detected, so they do not listen for one. */
+/**
+ * Only timers longer than this are rescheduled when the computer wakes from sleep. A shorter timer fires before the
+ * wake would be detected.
+ */
 const SHORT_MS = 5_000;
 
 /** The system clock. Time that the computer spends asleep counts towards a delay. */

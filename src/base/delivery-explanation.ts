@@ -15,8 +15,8 @@ export type Trace =
       readonly isCopy: boolean;
     }
   /**
-   * This node sent or offered the message to `peer`, or raised its hop count there. `hops`: how far `peer` may forward
-   * it.
+   * This node sent the message to `peer`, announced its id, or granted more hops for a copy that `peer` already has.
+   * `hops`: how far `peer` may forward it.
    */
   | { readonly type: 'went'; readonly idStart: string; readonly peer: PeerId; readonly hops: number }
   /** `peer` has acknowledged that the message is on its disk. */
@@ -25,8 +25,8 @@ export type Trace =
 /** The route of one message through this node, from `app.explain(id)`. */
 export interface Explanation {
   /**
-   * The peer that first sent the message, or this node if it published it. `undefined` if that is no longer known, or
-   * is hidden by `pass`.
+   * The peer that first sent the message, or this node if it published it. `undefined` if the node no longer knows the
+   * sender, or hides it because of the `pass` option.
    */
   readonly from: PeerId | undefined;
   /**
@@ -63,7 +63,8 @@ export interface PeerExplanation {
  *
  * In the state `waiting`:
  * - `no-room`: the peer reads too slowly.
- * - `passing`: with `pass`, messages wait a little, or for a proxy. `sent` with this reason: that peer is the proxy.
+ * - `passing`: with the `pass` option, a message waits for a random delay, or for its proxy. In the state `sent`, this
+ *   reason means that the peer is the proxy.
  *
  * In the state `refused`:
  * - `no-hops`: the message has no hops left.

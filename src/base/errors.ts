@@ -63,7 +63,7 @@ export class HearsayError extends Error {
   override readonly name = 'HearsayError';
   readonly code: ErrorCode;
   readonly field: string;
-  /** The rule that an argument broke. */
+  /** For a bad argument: the requirement that it broke, such as "to be a string". */
   readonly rule: string | undefined;
   readonly value: unknown;
 

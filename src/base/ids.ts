@@ -20,12 +20,12 @@ export const HALF_ID_BYTES = 16;
 const ID_DIGITS: number = 2 * ID_BYTES;
 const DIGITS = '0123456789abcdef';
 
-// A one-entry cache of each validation. One event names the same ids many times, and comparing is cheaper than
-// checking.
+// The last peer id and the last rumor id that passed validation. One event names the same ids many times, and a string
+// comparison is cheaper than checking 64 digits.
 let lastPeer: string | undefined;
 let lastRumor: string | undefined;
 
-/** Whether `value` has the form of a peer id. Does not check that it is a valid key. */
+/** Whether `value` has the form of a peer id. Does not check that it is a valid Ed25519 public key. */
 export function isPeerId(value: unknown): value is PeerId {
   if (typeof value !== 'string') return false;
   if (value === lastPeer) return true;
@@ -80,7 +80,7 @@ export function readHex(bytes: Uint8Array, at: number, count: number = ID_BYTES)
   return String.fromCharCode.apply(undefined, codes);
 }
 
-/** Whether the bytes at `at` are the first half of an id. */
+/** Whether the 16 bytes at offset `at` equal the first half of `id`. */
 export function isHalfOf(id: RumorId, bytes: Uint8Array, at: number): boolean {
   for (let i = 0; i < HALF_ID_BYTES; i += 1) if (byteOf(id, i) !== bytes[at + i]) return false;
   return true;
@@ -91,8 +91,8 @@ function byteOf(hex: string, i: number): number {
 }
 
 /**
- * The value of a lower-case hex digit. A branch would take twice as long (measured), since the processor cannot predict
- * it.
+ * The value of a lower-case hex digit, from its character code. A version with a branch takes twice as long (measured),
+ * since the processor cannot predict whether a digit or a letter comes next.
  */
 export function hexDigit(code: number): number {
   return (code & 15) + 9 * (code >>> 6);
@@ -107,7 +107,8 @@ function isHex(value: string): boolean {
   let faults = 0;
   for (let i = 0; i < ID_DIGITS; i += 1) {
     const code = value.charCodeAt(i);
-    // The left side is negative outside 0 to 9, the right side outside a to f.
+    // The left operand of `&` is negative outside 0 to 9, and the right one outside a to f. So any other character sets
+    // the sign bit of `faults`.
     faults |= ((code - 0x30) | (0x39 - code)) & ((code - 0x61) | (0x66 - code));
   }
   return faults >= 0;

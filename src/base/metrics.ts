@@ -15,7 +15,7 @@ export interface Link {
   readonly receivedBytes: number;
   /** The latest round-trip time. Each call of `links()` starts a new measurement, which the next call reports. */
   readonly rttMs: number | undefined;
-  /** The newest version of the protocol that the peer speaks. */
+  /** The newest version of the link protocol that the peer speaks. */
   readonly version: number;
 }
 
@@ -30,7 +30,7 @@ export interface NodeMetrics {
   readonly failedDials: number;
   /** The number of connections that this node refused. */
   readonly refused: number;
-  /** Messages that were pending for pals, and were dropped before delivery. */
+  /** The number of rumors that this node retained for pals, and dropped before it could deliver them. */
   readonly lost: number;
   /** The number of message ids in the seen-set. */
   readonly seen: number;
@@ -50,7 +50,7 @@ export interface AppMetrics {
 /** The traffic between one app and one peer. */
 export interface PeerMetrics {
   readonly peer: PeerId;
-  /** Messages that this node sent or offered to the peer. */
+  /** The number of messages that this node sent to the peer, or announced to it by id. */
   readonly told: number;
   /** Messages that this node first received from the peer. */
   readonly heard: number;

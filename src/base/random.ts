@@ -6,11 +6,14 @@
 // `imul` is looked up once, because a test runner's sandbox makes globals slow.
 const { imul } = Math;
 
-/** A stream of random numbers. A node has one, and `fork` gives each of its parts an independent one. */
+/** A stream of random numbers. A node has one root stream, and `fork` gives each component an independent stream. */
 export interface Random {
   /** A whole number from 0 to `bound` - 1, all equally likely. `bound` is a whole number from 1 to 2^32. */
   below(bound: number): number;
-  /** An independent stream. It depends only on this one's seed and the label, not on the numbers drawn so far. */
+  /**
+   * Derives an independent stream, which depends only on the parent stream's seed and the label, not on the numbers
+   * drawn so far.
+   */
   fork(label: string): Random;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Trust settings as a state-based CRDT (Shapiro et al., 2011): a map of registers, each with a version vector. A write
- * replaces the writes that its device had seen. Of concurrent writes, the one that trusts less wins. Sans-I/O.
+ * replaces the writes that its device had seen. Of concurrent writes, the more restrictive value wins, such as the
+ * lower hop limit. Sans-I/O.
  */
 
 /** A version vector: a counter for each device that has written the register, keyed by a prefix of the device's id. */
@@ -14,9 +15,9 @@ export type Permissiveness = (key: string, value: unknown) => number;
 const DEVICE_DIGITS = 8;
 
 /**
- * Increments the device's counter.
- * @param least a lower bound for the counter. Pass the time, so that it still rises after the device's directory was
- *   restored from an older copy
+ * Returns the version vector for a new write by `device`, in which that device's counter is incremented.
+ * @param least a lower bound for the counter. Pass the wall-clock time, so that the counter still rises after the
+ *   device's directory was restored from an older copy
  */
 export function nextVersion(before: RegisterVersion | undefined, device: string, least: number): RegisterVersion {
   const key = device.slice(0, DEVICE_DIGITS);

@@ -15,7 +15,7 @@ import { Preverifier } from './preverifier.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
 
-/** Only backups and networks with a password need scrypt. */
+/** Loads scrypt on demand, since only backups and networks with a password need it. */
 const loadScrypt = /* @__PURE__ */ lazily(() => import('./scrypt-chunk.ts'));
 
 const P: bigint = 2n ** 255n - 19n;
@@ -31,7 +31,7 @@ const x25519 = /* @__PURE__ */ montgomery({
   },
 });
 
-/** Also installs SHA-512 in @noble/ed25519, which that package requires of its user. */
+/** Creates the primitives. Also installs SHA-512 in @noble/ed25519, which that package requires of its user. */
 export function makePrimitives(): Primitives {
   ed25519.hashes.sha512 = sha512;
   const preverifier = new Preverifier();

@@ -25,11 +25,17 @@ type Curve = 'Ed25519' | 'X25519';
 // `hash` is not imported by name: unsupported versions of Node lack it, and must reach the error in platform/node.ts.
 const { hash } = crypto;
 
-/** The number of Ed25519 public keys that are cached as `KeyObject`s: as many as a group has devices. */
+/** The most Ed25519 public keys that are cached as `KeyObject`s: as many as a group can have devices. */
 const MAX_CACHED_KEYS = 256;
-/** Up to this size, copying two parts together is faster than a `Hash` object. At 16 KiB both take 12 µs. */
+/**
+ * Up to this total size, `sha256HexOf` concatenates its two inputs and hashes them in one call, which is faster than
+ * streaming them into a `Hash` object. At 16 KiB both ways take 12 µs.
+ */
 const MAX_JOINED_BYTES: number = 16 * 1024;
-/** Nonces and salts come from a batch of random bytes. Keys are longer, and are drawn one by one. */
+/**
+ * Requests for up to this many random bytes, such as nonces and salts, are served from a prefetched batch. Secret keys
+ * are longer, so each comes straight from the CSPRNG.
+ */
 const MAX_BATCHED_BYTES = 16;
 const BATCH_BYTES = 2_048;
 const AEAD = 'chacha20-poly1305';
@@ -71,12 +77,15 @@ function joinedHashes(): Primitives['sha256HexOf'] {
     joined.set(head);
     joined.set(rest, head.length);
     const digest = hash('sha256', joined, 'hex');
-    joined.fill(0); // Either input may be a secret.
+    joined.fill(0); // Wipes the scratch buffer, since `head` or `rest` may be a secret.
     return digest;
   };
 }
 
-/** A call to OpenSSL costs about the same for 16 bytes as for a batch. Node's `randomUUID` draws batches, too. */
+/**
+ * Returns a `randomBytes` that serves short requests from a prefetched batch, since a call to OpenSSL costs about the
+ * same for 16 bytes as for a whole batch. Node's `randomUUID` draws batches, too.
+ */
 function batchedRandomBytes(): Primitives['randomBytes'] {
   const batch = new Uint8Array(BATCH_BYTES);
   let used = BATCH_BYTES;
@@ -107,7 +116,8 @@ function signatures(): Pick<Primitives, 'ed25519PublicKey' | 'ed25519Sign' | 'ed
         authors.set(name, importPublic('Ed25519', publicKey));
         keepNewest(authors, MAX_CACHED_KEYS);
       }
-      // OpenSSL refuses S >= L, and compares R as bytes, so only its canonical form passes.
+      // The signature (R, S) needs no check of its own: OpenSSL refuses an S at or above the group order L, and
+      // compares R as bytes, so only a canonical R passes.
       return verify(null, message, authors.get(name)!, signature);
     },
   };
@@ -170,8 +180,8 @@ const PKCS8_HEADS: Readonly<Record<Curve, Uint8Array>> = {
 };
 
 /**
- * Caches imported secret keys. Importing one takes up to ten times as long as using it (OpenSSL 3.0).
- * The cache holds a key only as long as the caller holds the array, or an ephemeral key would outlive its handshake.
+ * Caches imported secret keys. Importing a key takes up to ten times as long as using it (OpenSSL 3.0). The cache is
+ * weak, and drops a key with the caller's byte array: otherwise an ephemeral key would outlive its handshake.
  */
 function secretKeys(crv: Curve): (secret: Uint8Array) => KeyObject {
   const kept = new WeakMap<Uint8Array, { readonly digest: string; readonly key: KeyObject }>();

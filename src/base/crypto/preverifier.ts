@@ -9,14 +9,26 @@ import { isWeakEd25519Key } from './weak-keys.ts';
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
 
-/** The capacity of both caches, of imported keys and of successes: as many entries as a group has devices. */
+/**
+ * The capacity of the cache of imported public keys, and of the cache of verified signatures: as many entries as a
+ * group can have devices.
+ */
 const MAX_CACHED = 256;
-/** A success is cached with its message, so this bounds the cache at 8 MiB (our choice). */
+/**
+ * The longest message that is pre-verified. A verified signature is cached with its message, so this limit bounds the
+ * cache at 8 MiB (our choice).
+ */
 const MAX_MESSAGE_BYTES: number = 32 * 1_024;
 
-/** The base point, which is the public key of the scalar 1. The probes sign the empty message with it. */
+/**
+ * The public key for the test signatures in `INVALID_PROBES`, which sign the empty message. It is the base point, whose
+ * secret scalar is 1.
+ */
 const PROBE_KEY = '5866666666666666666666666666666666666666666666666666666666666666';
-/** Signatures that lenient verifiers accept and `ed25519Verify` rejects. Peers must agree on what is valid. */
+/**
+ * Test signatures that lenient verifiers accept and `ed25519Verify` rejects. WebCrypto is used only if it rejects them
+ * all, since all peers must agree on which signatures are valid.
+ */
 const INVALID_PROBES = [
   // R has a component of order 8: valid only by the equation with the cofactor.
   'da99e28ba529cdde35a25fba9059e78ecaee239f99755b9b1aa4f65df00803e2a740471e19e5af796b8edcce2d1b69fbe40981a710e31583aaee7ff4f87e0b05',
@@ -48,11 +60,12 @@ export class Preverifier {
       this.#verified.set(name + readHex(proof, 0, 64), signed);
       keepNewest(this.#verified, MAX_CACHED);
     } catch {
-      // No WebCrypto, no Ed25519 in it, or a key that is not on the curve: the caller's verification decides.
+      // No WebCrypto, no Ed25519 in it, or a key that is not on the curve: nothing is cached, and the synchronous
+      // `ed25519Verify` decides.
     }
   }
 
-  /** Whether {@link verify} accepted exactly these arguments. Removes the entry from the cache. */
+  /** Whether {@link verify} accepted exactly this public key, message and signature. Removes the cached result. */
   take(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
     if (this.#verified.size === 0 || publicKey.length !== 32 || signature.length !== 64) return false;
     const name = readHex(publicKey, 0) + readHex(signature, 0, 64);

@@ -27,9 +27,9 @@ export interface Primitives {
    * @returns 32 bytes
    */
   scrypt(password: Uint8Array, salt: Uint8Array, log2Cost: number): Promise<Uint8Array>;
-  /** @param seed 32 bytes. @returns 32 bytes */
+  /** Derives the Ed25519 public key, of 32 bytes, from a secret seed of 32 bytes. */
   ed25519PublicKey(seed: Uint8Array): Uint8Array;
-  /** @returns 64 bytes */
+  /** Signs with the key pair that `seed` generates. @returns a signature of 64 bytes */
   ed25519Sign(seed: Uint8Array, message: Uint8Array): Uint8Array;
   /** Strict verification by RFC 8032: refuses non-canonical encodings, S >= L and small-order keys. Never throws. */
   ed25519Verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
@@ -38,14 +38,17 @@ export interface Primitives {
    * a cache. Changes no result, and never rejects. Absent where {@link ed25519Verify} is native code.
    */
   ed25519Preverify?(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void>;
-  /** @param secret 32 bytes. @returns 32 bytes */
+  /** Derives the X25519 public key, of 32 bytes, from a secret key of 32 bytes. */
   x25519PublicKey(secret: Uint8Array): Uint8Array;
-  /** @returns 32 bytes, or `undefined` for a public key of small order (an all-zero result). */
+  /**
+   * Diffie-Hellman key agreement.
+   * @returns the shared secret of 32 bytes, or `undefined` for a public key of small order (an all-zero result).
+   */
   x25519(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined;
   /**
    * Encrypts with ChaCha20-Poly1305 (RFC 8439).
    * @param nonce 12 bytes
-   * @param scratch if the result fits, it may be a view of these bytes
+   * @param scratch a buffer that saves an allocation: if the result fits, it may be a view of `scratch`
    * @returns ciphertext and tag, plaintext + 16 bytes
    */
   seal(

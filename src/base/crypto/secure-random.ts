@@ -5,7 +5,7 @@
 import type { Random } from '../random.ts';
 import { primitives } from './index.ts';
 
-/** How many numbers to draw from the system at a time. */
+/** How many 32-bit numbers to draw from the system's CSPRNG at a time. */
 const BATCH = 64;
 const SIZE = 0x1_0000_0000;
 
@@ -31,7 +31,7 @@ function next(): number {
     used = 0;
   }
   const number = drawn[used]!;
-  // Leave no used numbers in memory.
+  // Wipes the used number, so that a memory dump does not reveal past decisions.
   drawn[used] = 0;
   used += 1;
   return number;

@@ -7,21 +7,21 @@
 /** The field prime of Curve25519 and edwards25519 (RFC 7748, section 4.1). */
 const P: bigint = 2n ** 255n - 19n;
 
-/** Clears the top bit: the sign of x in an Ed25519 key, meaningless in an X25519 key. */
+/** A mask that clears a public key's top bit, which is the sign of x in Ed25519, and is ignored in X25519. */
 const LOW_255_BITS: bigint = 2n ** 255n - 1n;
 
-/** y of a point of order 8 on edwards25519; -y is the other one. */
+/** The y-coordinate of two points of order 8 on edwards25519. The other two points of that order have -y. */
 const Y_OF_ORDER_8: bigint = 0x05fc536d880238b13933c6d305acdfd5f098eff289f4c345b027b2c28f95e826n;
 
 /**
- * y of the eight points whose order divides 8: orders 4, 1, 2, 8, 8. Each y but those of orders 1 and 2 belongs to two
- * points.
+ * The y-coordinates of the eight points whose order divides 8: orders 4, 1, 2, 8, 8. Each y but those of orders 1 and 2
+ * belongs to two points.
  */
 const SMALL_ORDER_Y: readonly bigint[] = [0n, 1n, P - 1n, Y_OF_ORDER_8, P - Y_OF_ORDER_8];
 
 /**
- * u of every point whose order divides 8 on Curve25519 (orders 2, 4, 8, 8) or on its twist (orders 2, 4: 0 and p - 1).
- * X25519 multiplies by a multiple of 8, so these and no others give an all-zero result.
+ * The u-coordinate of every point whose order divides 8 on Curve25519 (orders 2, 4, 8, 8) or on its twist (orders 2, 4:
+ * 0 and p - 1). X25519 multiplies by a multiple of 8, so these and no others give an all-zero result.
  */
 const SMALL_ORDER_U: readonly bigint[] = [
   0n,
@@ -33,7 +33,8 @@ const SMALL_ORDER_U: readonly bigint[] = [
 
 /** Whether an Ed25519 public key of 32 bytes is not canonical (RFC 8032, section 5.1.3: y < p), or of small order. */
 export function isWeakEd25519Key(key: Uint8Array): boolean {
-  // x = 0 with the sign bit set, the other non-canonical form, has order 1 or 2.
+  // The other non-canonical form, x = 0 with the sign bit set, needs no check: such points have order 1 or 2, so
+  // `SMALL_ORDER_Y` lists them.
   const y = littleEndian(key) & LOW_255_BITS;
   return y >= P || SMALL_ORDER_Y.includes(y);
 }

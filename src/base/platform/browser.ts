@@ -4,7 +4,7 @@ import { IndexedDbLevel } from './indexed-db-level.ts';
 
 export { Buffer } from './browser-buffer.ts';
 
-/** A call that waits for the next turn of the event loop. */
+/** The handle of a callback that is scheduled for the next turn of the event loop. */
 export interface Turn {
   run: () => void;
 }
@@ -14,8 +14,8 @@ const { port1, port2 } = new MessageChannel();
 port1.onmessage = () => turns.shift()!.run();
 
 /**
- * Schedules `run` through a MessageChannel. Timers are unsuitable: in a hidden tab they fire once a second, and later
- * once a minute.
+ * Schedules `run` for the next turn of the event loop, through a MessageChannel. Timers are unsuitable: in a hidden tab
+ * they fire once a second, and later once a minute.
  */
 export function nextTurn(run: () => void): Turn {
   const turn = { run };
@@ -33,16 +33,20 @@ export function expectFileDescriptors(): void {
   return undefined;
 }
 
-/** A page downloads its on-demand code. */
+/** Whether lazily imported code comes from this machine. False, since a page downloads that code. */
 export const isCodeLocal = false;
 
-/** Delays the prefetch, so that it does not compete with the page's first requests (our choice). */
+/**
+ * The delay before lazily imported code is prefetched, so that the download does not compete with the page's first
+ * requests (our choice).
+ */
 const PREFETCH_AFTER_MS = 2_000;
 let isPrefetchPlanned = false;
 
 /**
- * Calls `load` once per page, shortly after the first call, so that on-demand code is there if the page's host goes
- * away. Waits while the browser is offline, because Chromium caches a failed `import()` until the page reloads.
+ * Calls `load` once per page, shortly after the first call, so that lazily imported code is already loaded if the web
+ * server becomes unreachable. Waits while the browser is offline, because Chromium caches a failed `import()` until the
+ * page reloads.
  */
 export function prefetch(load: () => unknown): void {
   if (isPrefetchPlanned) return;
@@ -74,12 +78,15 @@ export function onWake(run: () => void): () => void {
   return () => end.abort();
 }
 
-/** Always empty: a page cannot listen for connections. */
+/** The addresses at which peers can dial this device. Always empty, since a page cannot listen for connections. */
 export function localHosts(): readonly string[] {
   return [];
 }
 
-/** The host of this page. Chrome asks the user before a public page may dial this computer or its local network. */
+/**
+ * The host name of this page, which tells whether the page is public. Chrome asks the user before a public page may
+ * dial this computer or its local network.
+ */
 export function pageHost(): string | undefined {
   return location.hostname;
 }
@@ -148,7 +155,7 @@ const CRC_TABLE: Uint32Array = Uint32Array.from({ length: 256 }, (_, byte) => {
   return remainder;
 });
 
-/** The CRC-32 of zlib. @param start the checksum of the bytes before these */
+/** The CRC-32 of zlib. @param start the checksum of the data that precede `bytes` */
 export function crc32(bytes: Uint8Array, start: number = 0): number {
   let crc = ~start;
   // Indexed, because `for…of` over a typed array takes several times as long.
@@ -156,12 +163,15 @@ export function crc32(bytes: Uint8Array, start: number = 0): number {
   return ~crc >>> 0;
 }
 
-/** The only key of the identity database: `seed` in ASCII. */
+/** The only key of the IndexedDB database that holds the seed of the node's identity: `seed` in ASCII. */
 const SEED_KEY: Uint8Array = Uint8Array.from([0x73, 0x65, 0x65, 0x64]);
-/** The seeds of this page's nodes, by `dir`. */
+/** The identity seeds of this page's nodes, by `dir`, so that `restoreSeed` can write a deleted one again. */
 const seeds = new Map<string, Uint8Array>();
 
-/** A browser is a poor keeper of other people's data: tabs close, and browsers evict their storage. */
+/**
+ * False, so that a node in a browser does not act as a keeper for friends by default: tabs close, and browsers evict
+ * their storage.
+ */
 export const hasDurableStorage = false;
 
 /**
@@ -178,7 +188,7 @@ export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
   seeds.set(dir, seed);
 }
 
-/** Writes the seed again if somebody deleted it while the node ran. */
+/** Writes the identity's seed again if the browser or the user deleted it while the node ran. */
 export async function restoreSeed(dir: string): Promise<void> {
   const seed = seeds.get(dir);
   if (seed !== undefined && (await readSeed(dir)) === undefined) await writeSeed(dir, seed);

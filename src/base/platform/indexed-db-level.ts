@@ -188,7 +188,10 @@ function lastOf(request: IDBRequest<IDBCursorWithValue | null>, count: number): 
   });
 }
 
-/** Converts a range. @returns `null` for all keys, and `undefined` for an empty range, on which IndexedDB throws */
+/**
+ * Converts a range of `abstract-level` to an `IDBKeyRange`.
+ * @returns `null` for all keys, and `undefined` for an empty range, on which IndexedDB throws
+ */
 function keyRange({ gt, gte, lt, lte }: Range): IDBKeyRange | null | undefined {
   const [lower, upper] = [gt ?? gte, lt ?? lte];
   if (lower === undefined && upper === undefined) return null;

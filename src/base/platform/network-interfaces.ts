@@ -38,8 +38,8 @@ export function ownAddresses(): readonly OwnAddress[] {
 export function localHosts(): readonly string[] {
   const outward = defaultRouteInterfaces();
   const all = ownAddresses();
-  // The system lists interfaces in the order of their creation. Among those that look virtual, the newest is the most
-  // likely to be a real one, such as a cable that was just plugged in.
+  // The system lists interfaces in the order of their creation. Interfaces that look virtual (`hasFirstHostAddress`) go
+  // last. Among them, the newest is the most likely to be physical after all, such as a cable that was just plugged in.
   const likeliest = [
     ...all.filter((own) => !hasFirstHostAddress(own)),
     ...all.filter(hasFirstHostAddress).toReversed(),
@@ -68,8 +68,8 @@ export function ipv4ToNumber(ipv4: string): number {
 }
 
 /**
- * The interfaces that have a default route. Only Linux exposes this, and only Linux tends to have many other
- * interfaces.
+ * The interfaces that have a default route. Empty on systems other than Linux: only Linux has its routing table in
+ * /proc, and only Linux tends to have many virtual interfaces.
  */
 function defaultRouteInterfaces(): ReadonlySet<string> {
   const ipv4 = rowsOf('/proc/net/route').filter(([, to, , , , , , mask]) => to === '00000000' && mask === '00000000');

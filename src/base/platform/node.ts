@@ -19,13 +19,13 @@ if (typeof crc32 !== 'function')
     message: `hearsay needs Node 20.19 or newer, and this is ${process.version}. Update Node.`,
   });
 
-/** Whether this platform retains data reliably enough to store them for friends by default. */
+/** Whether this platform retains data reliably enough that a node acts as a keeper for friends by default. */
 export const hasDurableStorage = true;
 
-/** Whether on-demand code comes from this machine, so that loading it early costs no download. */
+/** Whether lazily imported code comes from this machine, so that loading it early costs no download. */
 export const isCodeLocal = true;
 
-/** A call that waits for the next turn of the event loop. */
+/** The handle of a callback that is scheduled for the next turn of the event loop. */
 export type Turn = NodeJS.Immediate;
 
 /** Calls `run` in the next turn of the event loop, after the sockets were read. */
@@ -62,7 +62,7 @@ export function expectFileDescriptors(): void {
   }
 }
 
-/** Node reads on-demand code from its own disk, so it prefetches nothing. */
+/** Does nothing: Node reads lazily imported code from its own disk, so a prefetch gains nothing. */
 export function prefetch(_load: () => unknown): void {
   return undefined;
 }
@@ -73,7 +73,7 @@ export function unref(timer: NodeJS.Timeout): NodeJS.Timeout {
 }
 
 /**
- * Resolves the TXT records of a name, each as its chunks. Rejects if there are none.
+ * Resolves the TXT records of a name, each as the list of its strings. Rejects if there are none.
  * @param timeoutMs the timeout of each of two attempts
  */
 export async function resolveTxt(

@@ -16,7 +16,10 @@ const LIFETIME_S = 7_200;
 const MIN_RENEW_MS = 500;
 /** The delay before asking again when no router answered, in case the router has been replaced. */
 const RETRY_MS = 3_600_000;
-/** The timeouts of three attempts. RFC 6886 starts with the same values, and continues for a minute. */
+/**
+ * The timeouts of the three attempts at each NAT-PMP request. RFC 6886 starts with the same values, and continues for a
+ * minute.
+ */
 const WAITS_MS = [250, 500, 1_000];
 
 export interface Endpoint {
@@ -28,7 +31,8 @@ export interface Endpoint {
 export type OpenPort = Endpoint | undefined;
 
 /**
- * Maps a port, and renews the mapping until the returned function is called.
+ * Asks the home router to forward a TCP or UDP port to this computer, and renews the mapping until the returned
+ * function is called.
  * @param kinds the protocols to map. The first must succeed; the others may fail
  * @param changed called with the result of each request or renewal
  * @param routers by default, the likely routers of this computer's networks
@@ -148,8 +152,8 @@ function exchange<T>(
 }
 
 /**
- * Guesses the routers, since Node does not expose the gateway. Most home routers have the first or the last address of
- * their subnet.
+ * Guesses the addresses of this computer's routers, since Node does not expose the default gateway. Most home routers
+ * have the first or the last address of their subnet.
  */
 function likelyRouters(): readonly Endpoint[] {
   const networks = ownAddresses().filter(({ isIpv4 }) => isIpv4);

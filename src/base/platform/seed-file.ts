@@ -15,14 +15,18 @@ const FILE_TAG = 'hearsay-identity-1';
 const FILE_FORM = /^hearsay-identity-1 ([0-9a-f]{64})\n$/;
 /**
  * The entries for the directory's `.gitignore`. Many apps have `dir` among their sources, where a "git add ." would
- * publish the key. The patterns match only hearsay's files, since `dir` may hold others.
+ * publish the node's secret key. The patterns match only hearsay's files, since `dir` may hold others.
  */
 const GIT_IGNORES: readonly string[] = ['/identity', '/identity.new', '/db/', '/db.damaged-*', '/files/'];
-/** The permission bits of group and others. */
+/** The Unix permission bits of group and others, which the identity file must not have. */
 const OTHERS = 0o077;
 const FILE_BYTES = FILE_TAG.length + 1 + 64 + 1;
 
-/** Reads the seed. @returns `undefined` if the file does not exist @throws HearsayError `HEARSAY_BAD_IDENTITY` */
+/**
+ * Reads the seed of the node's identity.
+ * @returns `undefined` if the file does not exist
+ * @throws HearsayError `HEARSAY_BAD_IDENTITY`
+ */
 export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
   const path = join(dir, FILE_NAME);
   const text = await readIdentityFile(path);
@@ -34,7 +38,8 @@ export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
 }
 
 /**
- * Writes the seed, and creates the directory if needed. The seed is synced to disk before this resolves.
+ * Writes the seed of the node's identity, and creates the directory if needed. The seed is synced to disk before this
+ * resolves.
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
@@ -107,7 +112,7 @@ async function readIdentityFile(path: string): Promise<string | undefined> {
 
 /**
  * Whether the file system supports permission bits. FAT does not, and neither do many network disks.
- * @param trial a file that may be overwritten
+ * @param trial the path of a scratch file for the test, which is deleted before and after
  */
 async function supportsModes(trial: string): Promise<boolean> {
   try {
@@ -121,7 +126,7 @@ async function supportsModes(trial: string): Promise<boolean> {
 }
 
 /**
- * Syncs the directory, so that a rename survives a power cut. Windows cannot open a directory, and does not need this.
+ * Syncs the directory, so that a rename survives a power cut. Windows cannot open a directory, and needs no such sync.
  */
 async function syncDirectory(dir: string): Promise<void> {
   if (process.platform === 'win32') return;

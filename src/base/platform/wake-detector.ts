@@ -4,7 +4,10 @@
  */
 import { ownAddresses } from './network-interfaces.ts';
 
-/** The polling interval (our choice: a laptop that changed networks then reconnects within 5 s). */
+/**
+ * The interval at which the addresses and the wall clock are polled (our choice: a laptop that changed networks then
+ * reconnects within 5 s).
+ */
 const POLL_MS = 2_000;
 /** A poll that is this late or early means that the computer slept, the process was suspended, or the clock was set. */
 const LATE_MS = 3_000;
@@ -29,8 +32,8 @@ export function onWake(run: () => void): () => void {
 }
 
 /**
- * Drops all listeners and the interval that they share. Test files in one process call it, to start from the same
- * state.
+ * Drops all listeners of `onWake`, and stops polling. Test files that share a process call this function, so that each
+ * starts without listeners.
  */
 export function resetWake(): void {
   listeners.clear();

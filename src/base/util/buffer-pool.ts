@@ -7,14 +7,17 @@
 
 interface Pool {
   readonly bytes: number;
-  /** The maximum number of spare buffers. Our choice: all pools together retain about 8 MiB at most. */
+  /**
+   * The maximum number of free buffers that this size class retains. Our choice: all pools together retain about 8 MiB
+   * at most.
+   */
   readonly most: number;
   readonly spare: ArrayBuffer[];
 }
 
 /**
- * The size classes, each with space for headers: a message of 16 KiB; an encrypted frame, of which the largest rumor
- * needs 17; a part of a rumor log; the largest rumor.
+ * The size classes, each with space for headers: 20 KiB for a message of 16 KiB; 64 KiB for an encrypted frame, of
+ * which the largest rumor needs 17; 256 KiB for a block of a topic's rumor log; and 1 MiB for the largest rumor.
  */
 const POOLS: readonly Pool[] = [
   { bytes: 20 * 1024, most: 16, spare: [] },
@@ -22,7 +25,7 @@ const POOLS: readonly Pool[] = [
   { bytes: 256 * 1024, most: 8, spare: [] },
   { bytes: 1024 * 1024 + 8 * 1024, most: 3, spare: [] },
 ];
-/** Buffers up to this size are not pooled, because they are cheap. */
+/** Buffers up to this size are not pooled, because allocating them is cheap. */
 export const MAX_UNPOOLED_BYTES: number = 8 * 1024;
 /** The reference count of each lent buffer. */
 const refCounts = new WeakMap<ArrayBufferLike, { count: number }>();

@@ -6,7 +6,7 @@ const implementations = new WeakMap<object, object>();
 
 /**
  * Returns the facade of `implementation`, which is the same object at each call.
- * @param names all members of the type, which the compiler checks
+ * @param names the names of the members to expose. The compiler checks that they are all members of `Type`
  */
 export function facadeOf<Type extends object>(implementation: Type, names: Readonly<Record<keyof Type, true>>): Type {
   const facade = (facades.get(implementation) ?? {}) as Type;

@@ -1,13 +1,13 @@
 /** Lazy loading of code-splitting chunks, with retry and prefetch. */
 import { expectFileDescriptors, prefetch } from '#platform';
 
-/** The loader of every chunk that the modules loaded so far declare. */
+/** Every loader that `lazily` has returned so far, so that `loadAll` can prefetch their code-splitting chunks. */
 const parts: (() => Promise<unknown>)[] = [];
 
 /**
- * Returns a loader that imports a chunk at its first call, and retries at the next call after a failure. Node caches a
- * failed `import()` permanently, so no import starts while file descriptors are short. Call `lazily` only at the top
- * level of a module: its loader is never released.
+ * Returns a loader that imports a code-splitting chunk at its first call, and retries at the next call after a failure.
+ * Node caches a failed `import()` permanently, so no import starts while file descriptors are short. Call `lazily` only
+ * at the top level of a module: its loader is never released.
  */
 export function lazily<Code>(load: () => Promise<Code>): () => Promise<Code> {
   let loading: Promise<Code> | undefined;
@@ -26,8 +26,8 @@ export function lazily<Code>(load: () => Promise<Code>): () => Promise<Code> {
 }
 
 /**
- * Loads every chunk, including those that a loaded chunk declares. Never rejects: a chunk that fails reports its error
- * to the call that needs it.
+ * Loads every code-splitting chunk that was registered with `lazily`, including those that the loaded chunks register.
+ * Never rejects: a chunk that fails is tried again by the code that needs it, which then gets the error.
  */
 export async function loadAll(): Promise<void> {
   for (const part of parts) await part().catch(() => undefined);

@@ -1,15 +1,18 @@
 /**
- * A bump allocator: small byte arrays are views of a large slab. At 300 bytes a view takes 60 ns and a new array 600
- * ns, and each rumor needs several. Sans-I/O.
+ * A bump allocator: small byte arrays are views of a large slab. For 300 bytes, creating a view takes 60 ns and
+ * allocating an array 600 ns, and each rumor needs several arrays. Sans-I/O.
  */
 
 const SLAB_BYTES: number = 64 * 1024;
-/** Longer arrays get their own buffer, since allocating one then takes less time than filling it. */
+/**
+ * The longest array that is cut from a slab. A longer array gets its own buffer, since allocating it then takes less
+ * time than filling it.
+ */
 export const MAX_SHARED_BYTES: number = 4 * 1024;
 
 /**
  * A slab stays in memory as long as any of its views. So use one `Slab` per purpose, for arrays that live equally long.
- * Never give a view to an app: it could read the buffer behind it.
+ * Never give a view to an app: the app could read the rest of the slab through `.buffer`.
  */
 export class Slab {
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(0);

@@ -1,8 +1,12 @@
-/** Bounded counters for events that peers can cause in bulk, so that such events do not flood the logs. Sans-I/O. */
+/**
+ * Bounded counters for events that peers can cause in bulk, so that such events do not flood the diagnostic output.
+ * Sans-I/O.
+ */
 import { keepNewest } from './keep-newest.ts';
 
 /**
- * The number of most recent keys that are counted (our choice: more than a node has links, with a few reasons each).
+ * The most counters in a tally. Past this number, the least recently incremented one is dropped (our choice: enough for
+ * a few kinds of events from each of a node's links).
  */
 const MAX_KEYS = 1_000;
 

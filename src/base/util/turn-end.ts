@@ -7,7 +7,8 @@ import { nextTurn } from '#platform';
 /** Counts the calls of {@link takeTurn}. */
 let taken = 0;
 /**
- * The number of the {@link takeTurn} call whose work ends the current turn. Each node in this process makes its own.
+ * The sequence number of the last {@link takeTurn} call whose work runs in the current turn. One turn may run several,
+ * since each node in this process calls `takeTurn` itself.
  */
 let last = 0;
 /** The callbacks that wait for the end of the current turn. `undefined` between turns. */
@@ -22,7 +23,8 @@ export function atTurnEnd(run: () => void): void {
 }
 
 /**
- * Defers the flush by one turn, because the current turn has caused work whose messages must leave in the same batch.
+ * Defers the callbacks of {@link atTurnEnd}, and so the flush of links, by one turn. Call it if the next turn will send
+ * messages that must leave together with those of the current turn.
  */
 export function postponeTurnEnd(): void {
   isPostponed = waiting !== undefined;

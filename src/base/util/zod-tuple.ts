@@ -1,7 +1,7 @@
 /** A zod schema for a tuple, with less code than `z.tuple`. */
 import * as z from 'zod/mini';
 
-/** Parses as `z.tuple(items)` does. Use this instead: `z.tuple` costs each page 0.5 KB with gzip. */
+/** Parses as `z.tuple(items)` does. Use `tupleOf` in its place, because `z.tuple` costs each page 0.5 KB with gzip. */
 export function tupleOf<const Items extends readonly z.ZodMiniType[]>(
   ...items: Items
 ): z.ZodMiniType<{ -readonly [I in keyof Items]: z.output<Items[I]> }, unknown> {
