@@ -2,15 +2,22 @@
 import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from './payload-encode.ts';
 
-/** `unknown`: no difference is observable, but the outputs contain functions or opaque objects. */
+/**
+ * The result of comparing two outputs of a schema. `unknown`: no difference is observable, but the outputs contain
+ * functions or opaque objects.
+ */
 export type Comparison = 'same' | 'different' | 'unknown';
 
-/** Twice the depth of a payload. Bounds the recursion into getters that create new objects forever. */
+/**
+ * The deepest nesting that is compared: twice what a payload may have. The limit ends the recursion into getters that
+ * create new objects forever.
+ */
 const MAX_DEPTH = 32;
 
 /**
- * Compares `one` with `other`, ignoring nondeterministic values.
- * @param before a second output for the same input as `one`. A value that differs there does not depend on the input
+ * Compares two outputs of a schema, ignoring nondeterministic values such as timestamps.
+ * @param before a second output for the same input as `one`. A value that differs between `one` and `before` is
+ *   nondeterministic
  */
 export function compareOutputs(one: unknown, other: unknown, before: unknown): Comparison {
   const visited = new Map<object, unknown>();
@@ -41,7 +48,7 @@ function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
   const view = new Map<PropertyKey, unknown>();
   for (let owner: object = value; Object.getPrototypeOf(owner) !== null; owner = Object.getPrototypeOf(owner) as object)
     for (const key of Object.getOwnPropertyNames(owner)) {
-      // An error's stack records where the schema ran, which differs between runs.
+      // Skips an error's stack, which records where the schema ran, which differs between runs.
       if (view.has(key) || (key === 'stack' && value instanceof Error)) continue;
       const isMethod = key === 'toJSON' || key === 'toString';
       const isState = owner === value || Object.getOwnPropertyDescriptor(owner, key)?.get !== undefined;
@@ -51,7 +58,8 @@ function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
 }
 
 /**
- * Reads one member. Omits class instances from getters, since a getter such as `inverse` creates a new one each time.
+ * Reads one property of `value` for the comparison, and calls it if `isMethod`. Ignores a class instance that an
+ * inherited getter returns, since a getter such as a matrix's `inverse` creates a new instance at each read.
  */
 function shown(value: object, key: string, isMethod: boolean, isOwn: boolean): unknown {
   try {

@@ -58,7 +58,7 @@ export function defineAgent<P extends PokeSchemas = Record<never, never>, R = Re
   const { pokes = {}, peeks = {}, onPoke, ...handlers } = definition;
   expectObject('pokes', pokes);
   expectObject('peeks', peeks);
-  // These are Maps, because a peer's mark may be called `constructor`.
+  // The lookups use Maps: in a plain object, a peer's mark `constructor` would find an inherited property.
   const schemas = new Map<Mark, Schema>(Object.entries(pokes));
   const readers = new Map<Path, PeekReaders[Path]>(Object.entries(peeks));
   for (const [mark, schema] of schemas)

@@ -1,26 +1,27 @@
-/** Validation and sanitising of names: of topics, agents, marks, lists and people. Sans-I/O. */
+/** Validation and sanitising of names: of topics, agents, marks, people, and labels for friends. Sans-I/O. */
 
 /** Longest name, in bytes of UTF-8. Part of the protocol: all nodes must agree. */
 export const MAX_NAME_BYTES = 64;
 
-/** Marks with this prefix belong to the wrapper. Apps cannot define them. */
+/** Marks with this prefix belong to `withGossip`. Apps cannot define them. */
 export const RESERVED_MARKS = 'gossip-';
 
 /** The mark under which an app gets messages that it cannot read. */
 export const GOSSIP_UNKNOWN = 'gossip-unknown';
 
-/** The mark under which an app in a group learns that a message was revoked. */
+/** The mark under which an app in a group learns that a message no longer counts, because its author was removed. */
 export const GOSSIP_REVOKED = 'gossip-revoked';
 
 /** Whether `name` is 1 to 64 bytes of well-formed text. Fast for input of any length. */
 export function isName(name: unknown): name is string {
-  // Text never has more UTF-16 units than bytes.
+  // The check of `length` rejects long input early: text never has more UTF-16 units than UTF-8 bytes.
   return typeof name === 'string' && name !== '' && name.length <= MAX_NAME_BYTES && utf8Length(name) <= MAX_NAME_BYTES;
 }
 
 /**
- * Control characters, lone surrogates, line separators, and bidirectional controls. The latter two are listed by code
- * point, since engines support different Unicode versions, and all members must agree.
+ * Matches the characters that a display name must not contain: control characters, lone surrogates, line separators,
+ * and bidirectional controls. The latter two are listed by code point, since JavaScript engines support different
+ * Unicode versions, and all members of a group must agree on which names are valid.
  */
 const UNSAFE = /[\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]/u;
 const ALL_UNSAFE = new RegExp(UNSAFE, 'gu');

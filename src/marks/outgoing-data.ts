@@ -3,8 +3,8 @@
  * keep the other columns of a row private. But receivers run the schema too, so they need its input, not its output.
  *
  * A part of the input is sent if the output has the same value at the same path, or if the schema needs it. A value
- * that the schema never reads is not needed. For each other value, the schema is run again without it. If that is
- * inconclusive, nothing is sent.
+ * that the schema never reads is not needed. For each other value, the schema is run again without that value. If such
+ * a trial is inconclusive, the whole message is refused.
  */
 import { HearsayError } from '../base/errors.ts';
 import { compareOutputs } from './compare-outputs.ts';
@@ -21,43 +21,50 @@ export type CheckedToSend =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * The maximum number of trial removals (our choice: enough to decide on 512 fields that a transform needs, or to find
- * dozens of them among thousands). Each trial runs the schema up to twice.
+ * The maximum number of trials that remove input values to learn whether the schema needs them (our choice: enough to
+ * decide on 512 fields that a transform needs, or to find dozens of them among thousands). Each trial runs the schema
+ * up to twice.
  */
 const MAX_TRIES = 1_024;
 /**
- * The most parts of one depth that are tested one by one (our choice). Each run is linear in the data, so the total is
- * quadratic.
+ * The most input values at one nesting depth whose removal is tried one by one (our choice). Above this number, they
+ * are tried in sets. Each run of the schema is linear in the data, so the total is quadratic.
  */
 const MAX_SINGLY = 64;
 /** The most characters of a path that an error shows. */
 const SHOWN_CHARACTERS = 80;
 const LEFT_OUT = Symbol();
 
-/** A node in the tree of the input: the root, an object's field or an array's item. */
+/** A node in the tree of the data that the app wants to send: the root, an object's field or an array's item. */
 interface Part {
   readonly key: string;
   /** The dotted path without array indexes, so all items of an array share one path. */
   readonly path: string;
   readonly depth: number;
   readonly given: unknown;
-  /** Looks up this part's position in an output of the schema. */
+  /** Returns the value that an output of the schema has at the position of this input value. */
   readonly at: (output: unknown) => unknown;
   /** The value at this path in the schema's output. */
   readonly made: unknown;
-  /** True unless `made` holds all of `given`. */
+  /**
+   * True if the schema's output (`made`) lacks or changes some of the input value (`given`), so that the value may have
+   * to be left out.
+   */
   readonly isInDoubt: boolean;
   isRead?: true;
   /** The value to send: `given`, `null` or {@link LEFT_OUT}. */
   sent: unknown;
-  /** The child parts. Listed on demand, since a field that the schema never reads may be huge. */
+  /**
+   * The fields or items of this input value. They are listed on demand, since a field that the schema never reads may
+   * be huge.
+   */
   members?: readonly Part[];
 }
 
 /**
  * Validates outgoing data.
- * @returns the schema's output, and in `toSend` the data without the fields that the schema drops. Both inputs give the
- *   same output
+ * @returns the schema's output, and in `toSend` the data without the fields that the schema drops. The schema gives the
+ *   same output for `toSend` as for `given`
  * @throws HearsayError `HEARSAY_BAD_DATA` if the data nest deeper than a payload may, and as {@link validate}
  */
 export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
@@ -83,7 +90,10 @@ export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
   };
 }
 
-/** Clears `sent` of each part that the schema does not need. @returns a part that could not be decided, if any */
+/**
+ * Marks each input value that the schema does not need, by setting its `sent` to `LEFT_OUT` or `null`.
+ * @returns an input value for which the trials could not tell whether it is needed, if any
+ */
 function reduce(schema: Schema, root: Part): Part | undefined {
   const runWith = (parts: readonly Part[], other: (part: Part) => unknown): ReturnType<typeof validate> => {
     const before = parts.map(({ sent }) => sent);
@@ -92,26 +102,31 @@ function reduce(schema: Schema, root: Part): Part | undefined {
     parts.forEach((part, i) => (part.sent = before[i]));
     return validate(schema, data);
   };
-  /** Replaces the parts if the output stays the same. */
+  /** Runs the schema with `other` in place of the input values `parts`. Keeps the change if the output is the same. */
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
-    // A control run on the unchanged input. It comes last, so that any value that the clock changed differs in it too.
+    // A control run on the unchanged input reveals nondeterministic output. It comes after the trial run, so that a
+    // timestamp that differed in the trial differs in the control run too.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
     return comparison;
   };
   /**
-   * Whether perturbing the parts changes the output. Removal would miss that if a default happens to equal the value,
-   * or if the output depends on the clock.
+   * Whether the schema's output depends on the input values `parts`, tested by altering them slightly. Removing them
+   * would miss the dependency if a default happens to equal the value, or if the output depends on the clock.
    */
   const isTransformed = (parts: readonly Part[]): boolean => {
     const again = runWith(parts, ({ given }) => (/^(str|num)/.test(typeof given) ? (given as number) + 1 : given));
     return !again.ok || parts.some(({ made, at }) => compareOutputs(made, at(again.value), made) !== 'same');
   };
   let tries = 0;
-  /** Bisects for the parts that the schema needs. A part that only has to be present is sent as `null`. */
+  /**
+   * Leaves out the sets of input values that the schema does not need, and finds them by bisection. A value that only
+   * has to be present is sent as `null`.
+   * @returns a value that could not be decided, if any
+   */
   const leaveOut = (sets: readonly (readonly Part[])[]): Part | undefined => {
     if (sets.length === 0 || (tries += 1) > MAX_TRIES) return sets[0]?.[0];
     const comparison = replace(sets.flat(), LEFT_OUT);
@@ -139,12 +154,15 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   return undefined;
 }
 
-/** Whether the schema reads the part, and outputs another value at its position. */
+/** Whether the schema reads this input value, and outputs another value at its position. */
 function isReplaced({ isRead, made }: Part): boolean {
   return isRead === true && made !== undefined;
 }
 
-/** Groups parts that are tested together: each part alone, or the corresponding parts of all items of an array. */
+/**
+ * Groups input values into the sets that one trial removes together: each value alone if `isSingly`, or else the same
+ * field of all items of an array.
+ */
 function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
   const sets = new Map<unknown, Part[]>();
   for (const part of parts) {
@@ -154,13 +172,17 @@ function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] 
   return [...sets.values()];
 }
 
-/** Runs the schema on a copy whose getters record each read. @returns the parts whose values cannot matter */
+/**
+ * Runs the schema on a copy of the input whose getters record each read.
+ * @returns the input values that the schema never read, and that so cannot affect its output
+ */
 function unreadParts(schema: Schema, root: Part): readonly Part[] {
   const traced = validate(schema, traceOf(root));
-  // The output may contain objects of the input. Comparing it reads their fields.
+  // The output may contain objects of the traced input. The comparison reads their fields, which marks them as read.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
-    // An opaque output may hold an input object of which no field has been read yet.
+    // If the comparison could not see all of the output, the output may hide an input object of which no field was
+    // read. Such an object stays whole.
     comparison === 'same' || members.some(({ isRead }) => isRead)
       ? members.flatMap((part) => (part.isInDoubt && !part.isRead ? part : unreadIn(part)))
       : [];
@@ -212,7 +234,7 @@ function toSend({ given, sent, members }: Part): unknown {
     : Object.fromEntries(members.map(({ key }, i) => [key, values[i]] as const).filter(([, value]) => isSent(value)));
 }
 
-/** Whether the output has each value of the data at the same path, which is the common case. */
+/** Whether the schema's output has each value of the data at the same path, which is the common case. */
 function isPreserved(data: unknown, output: unknown): boolean {
   if (data === undefined || Object.is(data, output)) return true;
   if (!isContainer(data) || typeof output !== 'object' || output === null) return false;

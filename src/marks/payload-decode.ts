@@ -7,7 +7,7 @@ import { TextCache } from './text-cache.ts';
 import { fromHalf, HALF_NAN, toHalf } from './payload-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-format.ts';
 
-/** Why bytes are not a payload. The names are stable, so they can be counted. */
+/** Why bytes are not a payload. These strings are stable between releases, so metrics can count them. */
 export type PayloadReason =
   /** A map key that is not text, or is `__proto__`. */
   | 'bad-key'
@@ -17,7 +17,7 @@ export type PayloadReason =
   | 'duplicate-key'
   /** An indefinite-length item. */
   | 'indefinite'
-  /** Not CBOR: a reserved head. */
+  /** Not CBOR: an item begins with a byte that RFC 8949 reserves. */
   | 'malformed'
   /** Valid CBOR, but not canonical: an overlong integer, length or float, unsorted keys, or a non-canonical NaN. */
   | 'not-canonical'
@@ -51,7 +51,7 @@ export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | und
   let length = width === 0 ? info : 0;
   for (let at = from + 1; at < start; at += 1) length = length * 256 + bytes[at]!;
   const isShortest = width === 0 || length >= LEAST_ARGUMENT[info - 24]!;
-  // The constructor takes two thirds of the time of `subarray`.
+  // The `Uint8Array` constructor makes the view in two thirds of the time that `subarray` takes.
   return isShortest && length === bytes.length - start
     ? new Uint8Array(bytes.buffer, bytes.byteOffset + start, length)
     : undefined;
@@ -60,15 +60,24 @@ export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | und
 // `ignoreBOM: true` keeps a leading U+FEFF.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Up to this length, a loop is faster than `TextDecoder`. This saves a fifth of the time for a typical payload. */
+/**
+ * Up to this length, a loop decodes ASCII faster than `TextDecoder`. The loop saves a fifth of the time for a typical
+ * payload.
+ */
 const SHORT_TEXT_BYTES = 32;
-/** Up to this length, that of a hash, a loop copies faster than `set` with a view. */
+/**
+ * Byte strings up to this length, which is that of a SHA-256 hash, are copied by a loop. That is faster than `set` with
+ * a view.
+ */
 const SHORT_BYTES = 32;
 
-/** A cache of map keys, since an app's objects repeat the same few. */
+/** A cache of decoded CBOR map keys, since an app's objects repeat the same few field names. */
 const keys = /* @__PURE__ */ new TextCache(decodeText);
 
-/** The least argument that needs 1, 2, 4 or 8 bytes. Smaller ones have a shorter form. */
+/**
+ * The least argument of a CBOR head (an integer or a length) that needs 1, 2, 4 or 8 extra bytes. A smaller argument in
+ * that width is not canonical.
+ */
 const LEAST_ARGUMENT = [24, 2 ** 8, 2 ** 16, 2 ** 32] as const;
 
 /**
@@ -78,7 +87,7 @@ const LEAST_ARGUMENT = [24, 2 ** 8, 2 ** 16, 2 ** 32] as const;
 class PayloadReader {
   reason: PayloadReason = 'malformed';
   readonly #bytes: Uint8Array;
-  /** Created on first use, since most payloads do not need it. */
+  /** A view for floats and large integers. It is created on first use, since most payloads have neither. */
   #dataView: DataView | undefined;
   #at = 0;
 
@@ -137,8 +146,8 @@ class PayloadReader {
   }
 
   #byteString(length: number): Uint8Array {
-    // A copy, so that the value does not keep its whole frame in memory. Faster than `slice`, which would also return a
-    // Buffer for a Buffer.
+    // Copies the bytes, so that the decoded value does not keep the whole network frame in memory. This way is faster
+    // than `slice`, which on a Node Buffer would also return a Buffer.
     const copy = new Uint8Array(length);
     const bytes = this.#bytes;
     const at = this.#at;
@@ -194,7 +203,7 @@ class PayloadReader {
     if (length === undefined) return undefined;
     if (length > this.#left()) return this.#fail('claims-too-much');
     const key = length <= SHORT_TEXT_BYTES ? this.#knownKey(Number(length)) : this.#text(Number(length));
-    // With this key, an `Object.assign` in the app would set a prototype.
+    // The map key `__proto__` is refused, because with it an `Object.assign` in the app would set a prototype.
     return key === '__proto__' ? this.#fail('bad-key') : key;
   }
 
@@ -205,8 +214,8 @@ class PayloadReader {
   }
 
   /**
-   * Compares the key at `start` with the one before it. Their heads hold the lengths, so keys of different lengths
-   * differ there.
+   * Compares the encoded map key at `start` with the previous key, byte by byte, to check the canonical order. A key's
+   * CBOR head holds its length, so keys of different lengths already differ in their heads.
    */
   #compareKeys(start: number, lastStart: number, lastEnd: number): number {
     const bytes = this.#bytes;
@@ -276,7 +285,7 @@ function isSized(major: number): boolean {
 }
 
 function negative(argument: number | bigint): number | bigint {
-  // -1 - (2^53 - 1) is one below the safe integers.
+  // CBOR encodes the integer -1 - argument. For the argument 2^53 - 1, that is no safe integer, and needs a bigint.
   return typeof argument === 'number' && argument < Number.MAX_SAFE_INTEGER ? -1 - argument : -1n - BigInt(argument);
 }
 

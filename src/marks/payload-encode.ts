@@ -15,13 +15,14 @@ import { MAX_SHARED_BYTES, Slab } from '../base/util/slab.ts';
 const REUSED_BYTES = 32 * 1024;
 /** Longest text that is encoded without allocating, in UTF-16 units. */
 const SHORT_TEXT_UNITS = 4096;
-/** The most characters of a key that an error shows. */
+/** The most characters of a field name that an error message shows. */
 const SHOWN_KEY_CHARACTERS = 40;
 const MAX_UINT64 = 2n ** 64n - 1n;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const encoder = new TextEncoder();
 /**
- * A cache of short keys in UTF-8, since an app's objects repeat the same few. It is as large as the decoder's cache.
+ * A cache of short field names in UTF-8, since an app's objects repeat the same few names. It is as large as the
+ * decoder's cache.
  */
 const knownKeys = new Map<string, Uint8Array>();
 const MAX_KNOWN_KEYS = 64;
@@ -30,8 +31,8 @@ const MAX_KNOWN_KEY_UNITS = 32;
 const shortText = new Uint8Array(3 * SHORT_TEXT_UNITS);
 
 /**
- * Making a writer takes longer than encoding a small payload, so one is reused. It is `undefined` while in use: a
- * getter in the data may encode something itself.
+ * The reusable `Writer`, since making one takes longer than encoding a small payload. The variable is `undefined` while
+ * the writer is in use, because a getter in the data may call the encoder again.
  */
 let idleWriter: Writer | undefined;
 
@@ -55,14 +56,18 @@ const published = new Slab();
 
 /**
  * Encodes a value to publish, after `headroom` free bytes for the rumor's header, which do not count against
- * `maxBytes`. The result may be a pooled buffer: the caller that copies it may give it back (base/util/buffer-pool.ts).
+ * `maxBytes`. The result may be a pooled buffer: after copying it, the caller may release it with `giveBack`
+ * (base/util/buffer-pool.ts).
  * @throws HearsayError as {@link encodePayload} does
  */
 export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: number): Uint8Array {
   return encodeWith(value, maxBytes, MAX_DEPTH, headroom, lentCopyOf);
 }
 
-/** @param take receives the encoded bytes, which are valid until it returns. It may retain them only if `isLent` */
+/**
+ * @param take receives the encoded bytes, which are valid until `take` returns. If `isLent`, they are in a pooled
+ *   buffer that `take` now owns, and may retain
+ */
 function encodeWith(
   value: unknown,
   maxBytes: number,
@@ -95,8 +100,8 @@ function copyOf(bytes: Uint8Array, isLent: boolean): Uint8Array {
 }
 
 /**
- * Encodes a value to send and then drop. The result may be a view of a slab. Rumors are byte strings, and this copies
- * them once instead of twice.
+ * Encodes a value whose bytes the caller sends and does not retain, since the result may be a view of a shared slab. A
+ * byte string of 256 bytes to 64 KiB, such as an encoded rumor, is copied once instead of twice.
  * @throws HearsayError as {@link encodePayload} does
  */
 export function encodeToSend(value: unknown, maxBytes: number): Uint8Array {
@@ -287,7 +292,7 @@ class Writer {
       text.length > SHORT_TEXT_UNITS
         ? encoder.encode(text)
         : shortText.subarray(0, encoder.encodeInto(text, shortText).written);
-    // As many bytes as units means ASCII, which is always well-formed.
+    // Text with as many UTF-8 bytes as UTF-16 units is ASCII, and needs no search for lone surrogates.
     if (utf8.length !== text.length && LONE_SURROGATE.test(text))
       this.#refuse('to be well-formed text', 'a lone surrogate');
     return utf8;
@@ -304,7 +309,10 @@ class Writer {
     this.#bytes[at] = byte;
   }
 
-  /** Writes the major type and argument of an item. `argument` is a safe integer of 0 or more. */
+  /**
+   * Writes the head of a CBOR item: its major type, and its argument in the shortest form. `argument` is a safe integer
+   * of 0 or more.
+   */
   #head(major: number, argument: number): void {
     if (argument < 24) return this.#byte(major | argument);
     if (argument < 2 ** 8) {
@@ -341,7 +349,7 @@ class Writer {
     return at;
   }
 
-  /** Encoding stops at the first byte too many, so the reported size is a lower bound. */
+  /** Throws `HEARSAY_TOO_LARGE`. Encoding stops at the first byte too many, so the reported size is a lower bound. */
   #tooLarge(bytes: number): never {
     throw new HearsayError('HEARSAY_TOO_LARGE', {
       field: 'data',
@@ -366,8 +374,8 @@ interface Entry {
 }
 
 /**
- * Canonical order compares encoded keys byte by byte. They begin with their length, so shorter keys come first; UTF-8
- * sorts by code point.
+ * Sorts map entries into canonical CBOR order, which compares the encoded keys byte by byte. An encoded key begins with
+ * its length, so shorter keys come first; UTF-8 sorts by code point.
  */
 function compareEntries(a: Entry, b: Entry): number {
   if (a.utf8.length !== b.utf8.length) return a.utf8.length - b.utf8.length;

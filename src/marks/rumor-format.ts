@@ -1,7 +1,7 @@
 /**
  * The wire format of a rumor, and its content-derived id. The layout is: kind u8, length of the mark u8, the mark in
- * UTF-8, then the payload. All kinds share it, including future ones, so a rumor of an unknown kind can be quarantined
- * until an upgrade.
+ * UTF-8, then the payload. The kind is a format version. All kinds share this layout, including future ones, so a node
+ * can save a rumor of an unknown kind, and deliver it after an upgrade.
  *
  * Two rumors have the same id if their topic, mark and payload are the same: test/rules.md#same-data.
  */
@@ -18,20 +18,23 @@ import { isMark, isName, MAX_NAME_BYTES } from './names.ts';
 
 /** The mark of pokes that hand a rumor to a proxy. */
 export const GOSSIP_RUMOR = 'gossip-rumor';
-/** The kinds of rumors that this release can read. */
+/** The values of a rumor's first byte, its format version, that this release can read. */
 export const KNOWN_KINDS: readonly number[] = [0];
 
 const MARK_LENGTH_AT = 1;
 const MARK_AT = 2;
 const encoder = new TextEncoder();
-/** Without `ignoreBOM` two byte strings would read as one mark. */
+/**
+ * Decodes marks. Without `ignoreBOM`, a mark with a leading byte order mark and one without it would decode to the same
+ * string.
+ */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const known = new TextCache(decodeMark);
 
 /** A parsed rumor. `payload` is a view of `bytes`; neither may be modified. */
 export interface WireRumor {
   readonly bytes: Uint8Array;
-  /** The rumor's first byte, 0 to 255. See {@link KNOWN_KINDS}. */
+  /** The rumor's first byte, 0 to 255, which is its format version. See {@link KNOWN_KINDS}. */
   readonly kind: number;
   readonly mark: Mark;
   readonly payload: Uint8Array;
@@ -100,10 +103,10 @@ function decodeMark(utf8: Uint8Array): Mark | undefined {
 /** The domain-separation tag of rumor ids. */
 const DOMAIN = encoder.encode('hearsay/1 datum');
 
-/** The capacity of each level of the prefix cache. Our choice: more topics, and marks per topic, than is typical. */
+/** The most topics in the cache `prefixes`, and the most marks for each topic. Our choice: more than is typical. */
 const MAX_KNOWN = 64;
 
-/** A cache of the hashed bytes that precede the payload, by topic and mark. */
+/** A cache of the bytes that precede the payload in the hash input of a rumor's id, by topic and mark. */
 const prefixes = new Map<string, Map<string, Uint8Array>>();
 
 /**

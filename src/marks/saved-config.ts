@@ -4,10 +4,17 @@ import { nextVersion } from '../base/register-crdt.ts';
 import type { Permissiveness, Registers, RegisterVersion } from '../base/register-crdt.ts';
 import { CONFIG_PATH } from './reserved-paths.ts';
 
-/** The key under which the version vectors of the fields in {@link CONFIG_PATH} are saved. */
+/**
+ * The key of the saved value that holds a version vector for each field of the gossip config, by which a user's devices
+ * merge their choices. The config itself is saved under {@link CONFIG_PATH}.
+ */
 export const VERSIONS_KEY = '/~/gossip/versions';
 
-/** The inverse of the wrapper's `toSaved`. If a release without labels has changed `hops` since, that change wins. */
+/**
+ * Decodes a saved gossip config: the inverse of `toSaved` in wrapper/config.ts. A config whose `tell` names a label is
+ * saved with `hops: 0`, to silence releases that know no labels, and has the real value in `hopsBesideLabel`. If such a
+ * release has changed `hops` since, that change wins.
+ */
 export function fromSaved(saved: unknown): unknown {
   const { hopsBesideLabel, hops, ...rest } = Object(saved) as Readonly<Record<string, unknown>>;
   if (hopsBesideLabel === undefined) return saved;
@@ -15,14 +22,18 @@ export function fromSaved(saved: unknown): unknown {
   return chosen === null ? rest : { ...rest, hops: chosen };
 }
 
-/** Config values from least to most permissive. Labels, and values from newer releases, rank below all of these. */
+/**
+ * The values of `pass`, and then those of `hear` and `tell`, from least to most permissive. Of two concurrent writes,
+ * the less permissive wins. Labels, and values from newer releases, rank below all listed values.
+ */
 const BY_PERMISSIVENESS: readonly unknown[] = ['stem', true, false, 'mutuals', 'targets', 'pals', 'anybody'];
 
 export const configPermissiveness: Permissiveness = (_field, value) =>
   typeof value === 'number' ? value : BY_PERMISSIVENESS.indexOf(value);
 
 /**
- * Reads the user's config as CRDT registers. A field without a version counts as this device's first write.
+ * Reads the gossip config that the user chose, as CRDT registers. A field without a version vector counts as this
+ * device's first write.
  * @param read returns a saved value of the app
  */
 export function choicesIn(read: (key: string) => unknown, our: PeerId): Registers {

@@ -30,7 +30,7 @@ export type OutputOf<S> = S extends StandardSchemaV1
 export type Validated =
   { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: string };
 
-/** The longest reason for a failed validation. Our choice: one line of a log. */
+/** The longest reason for a failed validation. Our choice: one line of diagnostic output. */
 const MAX_REASON_CHARACTERS = 200;
 /** Matches the error that `safeParse` of zod 3 and 4 throws if a check is asynchronous. */
 const ASYNC_IN_ZOD = /encountered .*during synchronous parse/i;
@@ -43,15 +43,15 @@ export function isSchema(value: unknown): value is Schema {
 /**
  * Runs a schema. If it throws, the value is invalid. The reason is the schema's first complaint with its path, in one
  * line of at most 200 characters. hearsay adds no part of the value to it.
- * @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` if the schema answers with a promise. A peer's data can trigger this,
- *   so catch it when validating received data.
+ * @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` if the schema answers with a promise. A peer's data can trigger this
+ *   error, so catch it when validating received data.
  */
 export function validate(schema: Schema, value: unknown): Validated {
   try {
     const answer = isStandard(schema) ? schema['~standard'].validate(value) : schema(value);
     if (!isThenable(answer))
       return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : { ok: true, value: answer };
-    // An unhandled rejection would end the process.
+    // The schema's promise is never awaited, and its unhandled rejection would end the process.
     Promise.resolve(answer).catch(() => undefined);
     // When a check throws, zod retries asynchronously and returns a promise. `safeParse` rethrows the original error.
     if (isZod(schema)) schema.safeParse(value);
@@ -95,7 +95,10 @@ function messageOf(error: unknown): string {
   return error instanceof Error && error.message !== '' ? error.message : 'refused';
 }
 
-/** Replaces control characters: reasons end up in logs and terminals, and a path may contain a peer's keys. */
+/**
+ * Shortens a schema's error message, and replaces its control characters. The result ends up in log files and
+ * terminals, and may contain field names that a peer chose.
+ */
 function reasonOf(text: string): string {
   // The cut may split a surrogate pair, so it comes before the replacement.
   const cut = text.length > MAX_REASON_CHARACTERS ? `${text.slice(0, MAX_REASON_CHARACTERS - 1)}…` : text;

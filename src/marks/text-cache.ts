@@ -1,14 +1,17 @@
 /**
  * A direct-mapped cache of decoded UTF-8 strings. Without it, decoding and checking a mark of ten bytes takes longer
- * than the rest of a rumor. Sans-I/O.
+ * than parsing the rest of a rumor. Sans-I/O.
  */
 
-/** The number of slots, a power of two. Our choice: several times the marks and keys of a typical app. */
+/** The number of slots, a power of two. Our choice: several times the marks and field names of a typical app. */
 const SLOTS = 64;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
-/** Decodes short strings, and caches the last one of each slot. A peer that provokes collisions only causes misses. */
+/**
+ * Decodes short strings, and caches the last string that hashed to each slot. A peer that provokes collisions only
+ * causes misses.
+ */
 export class TextCache {
   readonly #decode: (utf8: Uint8Array) => string | undefined;
   readonly #known: ({ readonly utf8: Uint8Array; readonly text: string } | undefined)[] = new Array<undefined>(

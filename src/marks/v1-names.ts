@@ -1,11 +1,12 @@
 /**
  * Reduces display names to characters that nodes of group protocol v1 accept. Those nodes reject every character that
- * their engine does not know, and also joiners, which occur in many names. The result is the same on every engine.
+ * their JavaScript engine does not know, and also zero-width joiners, which occur in many names. The result is the same
+ * on every engine.
  */
 
 /**
- * The visible characters of Unicode 10, which predates every engine that runs hearsay. Each range is a pair in base 36:
- * its distance from the end of the previous range, and the distance from its first to its last code point.
+ * The visible characters of Unicode 10, which predates every JavaScript engine that runs hearsay. Each range is a pair
+ * in base 36: its distance from the end of the previous range, and the distance from its first to its last code point.
  */
 const RANGES: string = [
   'w-2m y-c 2-jt 3-5 5-6 2 2-j 2-b0 2-11 3-6 2-12 2-1 3-2 2-1i 9-q 6-4 i-l 3-5a 2-1b 3-1m 3-2s f-1m 6-19 3-e 2-r ',
@@ -32,7 +33,8 @@ const EMOJI_MODIFIER = /[\ufe0e\ufe0f\u20e3\u{1f3fb}-\u{1f3ff}]/u;
 let known: readonly number[] | undefined;
 
 /**
- * Strips from a display name the characters that v1 nodes reject. A name that they accept is returned unchanged.
+ * Strips from a display name the characters that nodes of group protocol v1 reject. A name that they accept is returned
+ * unchanged.
  * @param fallback the result if no character is left
  */
 export function v1NameOf(name: string, fallback: string): string {
