@@ -1,6 +1,6 @@
 /**
- * Persistence of agent state: reads the saved values and timers of an agent, and converts a batch's changes to database
- * operations.
+ * Persistence of agent state: reads the saved values and timers of an agent, and converts the changes of a group commit
+ * to database operations.
  */
 import { batchesOf, damage, double, checkedValue, readDouble, put, VIEW } from './database/database.ts';
 import { withChecksum } from './database/checksum.ts';
@@ -12,24 +12,30 @@ import type { SavedAgent } from './store.ts';
 const MAX_NUMBER = 255;
 /** The read-ahead of a range scan, in bytes. Our choice: a thousand messages of a group. */
 export const READ_BYTES: number = 1024 * 1024;
-/** The size limit of {@link PreloadedStates}. Our choice: the default `maxSavedBytes`. Other agents are read again. */
+/**
+ * The size limit of the cache {@link PreloadedStates}. Our choice: the default `maxSavedBytes`. An agent whose state
+ * does not fit is read from the database when it starts.
+ */
 const MAX_PRELOADED_BYTES: number = 64 * 1024 * 1024;
 
 /**
- * Assigns the one-byte numbers by which the seen-log refers to agents: 1 to 255, in the order in which they first ran.
- * 0 stands for all further agents, and for ids from schema 1.
+ * Assigns the one-byte numbers by which the seen-log (the seen-set on disk) refers to agents: 1 to 255, in the order in
+ * which they first ran. 0 stands for all further agents, and for rumor ids that were stored under database schema 1.
  */
 export class AgentNumbers {
-  /** The number of each agent. `undefined` for an agent from schema 1, which has none yet. */
+  /** The number of each agent. `undefined` for an agent that last ran under database schema 1, which had no numbers. */
   readonly #numbers = new Map<string, number | undefined>();
   readonly #written = new Set<string>();
   #last = 0;
 
-  /** Registers an agent that was found on disk. @param value the value of its `ran` key */
+  /**
+   * Registers an agent that was found on disk.
+   * @param value the value of the agent's database entry `ran`, which holds its number
+   */
   read(agent: string, value: Uint8Array): void {
     const [number] = value;
     this.#numbers.set(agent, number);
-    // Schema 1 had no numbers. The agent gets one with its next batch.
+    // Database schema 1 had no agent numbers. The agent gets a number with its next commit.
     if (number === undefined) return;
     this.#written.add(agent);
     this.#last = Math.max(this.#last, number);
@@ -51,7 +57,7 @@ export class AgentNumbers {
     return this.#numbers.get(agent);
   }
 
-  /** Whether the agent has ever run here. */
+  /** Whether the agent has ever run on this node. */
   knows(agent: string): boolean {
     return this.#numbers.has(agent);
   }
@@ -64,7 +70,7 @@ export class AgentNumbers {
     this.#written.add(agent);
   }
 
-  /** Call it after the database was wiped, so that each agent's number is written again. */
+  /** Marks all agent numbers as unwritten, so that they are written again. Call it after the database was wiped. */
   lost(): void {
     this.#written.clear();
   }
@@ -78,14 +84,17 @@ export class PreloadedStates {
   readonly #numbers: AgentNumbers;
   readonly #states = new Map<string, PreloadedState>();
   #bytes = 0;
-  /** The agent of the previous key. An agent's keys are adjacent, and decoding its name would dominate the scan. */
+  /**
+   * The agent that the previous database key belonged to. An agent's keys are adjacent, and decoding the agent's name
+   * from every key would dominate the scan.
+   */
   #last = { agent: '', has: (_key: Uint8Array): boolean => false };
 
   constructor(numbers: AgentNumbers) {
     this.#numbers = numbers;
   }
 
-  /** Applies one database entry of an agent. @param value `undefined` for a deletion */
+  /** Applies one database entry to the cached state of its agent. @param value `undefined` for a deletion */
   add(key: Uint8Array, value: Uint8Array | undefined): void {
     if (!this.#last.has(key)) this.#last = { agent: agentOf(key), has: isKeyOf(agentOf(key)) };
     const { agent } = this.#last;
@@ -97,12 +106,12 @@ export class PreloadedStates {
     this.#states.set(agent, state);
     this.#bytes += key.length + (value?.length ?? 0);
     apply(state, part, name, value);
-    // An incomplete state is useless.
+    // The cache is full, so this agent's state would be incomplete. The agent will be read from the database instead.
     if (this.#bytes > MAX_PRELOADED_BYTES) this.#states.delete(agent);
   }
 
   /**
-   * Removes and returns an agent's state. Also call it to invalidate the entry when the agent changes.
+   * Removes and returns an agent's state. Also call it when the agent's state changes, to invalidate the cached copy.
    * @returns `undefined` if the state must be read from disk
    */
   take(agent: string): PreloadedState | undefined {
@@ -139,12 +148,15 @@ export async function readAgentState(
   return savedAgent(state);
 }
 
-/** @returns `undefined` if the agent never ran here */
+/** Converts loaded database entries to a `SavedAgent`. @returns `undefined` if the agent never ran here */
 export function savedAgent({ ran, ...saved }: PreloadedState): SavedAgent | undefined {
   return ran ? saved : undefined;
 }
 
-/** Reads single saved values. @param pending changes that are not in the database yet, by `nameOf` their keys */
+/**
+ * Reads selected saved values of an agent.
+ * @param pending changes that are not in the database yet, by `nameOf` their keys
+ */
 export async function readAgentValues(
   db: Database,
   agent: string,
@@ -182,18 +194,21 @@ function apply(state: PreloadedState, part: number, name: string, value: Uint8Ar
   else throw damage(`an agent's entry of kind ${part} has ${value.length} bytes`);
 }
 
-/** The changes of one agent in a batch. */
+/** The changes of one agent in one group commit. */
 export interface AgentChanges {
   readonly agent: string;
   readonly number: number;
-  /** The last change of each key. `undefined` deletes it. */
+  /** The new bytes of each changed saved value, by its key. `undefined` deletes the value. */
   readonly saved: Map<string, Uint8Array | undefined>;
   /** The deadline of each changed timer by wire, in ms since 1970. `undefined` cancels the timer. */
   readonly timers: Map<string, number | undefined>;
   handed: number | undefined;
 }
 
-/** The operations that write a batch's changes, and the numbers of agents that have none on disk yet. */
+/**
+ * The database operations that write the agents' changes of one group commit. They also write each agent's number (see
+ * {@link AgentNumbers}) if it is not on disk yet.
+ */
 export function agentOperations(agents: Iterable<AgentChanges>, numbers: AgentNumbers): Operation[] {
   const operations: Operation[] = [];
   for (const { agent, number, saved, timers, handed } of agents) {

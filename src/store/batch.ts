@@ -16,14 +16,14 @@ export interface BatchPort {
   readonly numbers: AgentNumbers;
   /** Adds packed id records to the seen-set in RAM. */
   remembered(records: Uint8Array): void;
-  /** The 16-bit tag of the peer that sent a rumor. See seen/source-tags.ts. */
+  /** A 16-bit hash of the peer that sent a rumor, for fair eviction in the seen-set. See seen/source-tags.ts. */
   tagOf(peer: PeerId | undefined): number;
 }
 
 const NONE: readonly never[] = [];
 const NO_IDS = new Uint8Array(0);
 
-/** Holds the ids of batches until they are written. */
+/** The allocator for the seen-set records of group commits, which live only until they are written. */
 const slab = new Slab();
 
 export class Batch {
@@ -31,12 +31,18 @@ export class Batch {
   readonly #agents = new Map<string, AgentChanges>();
   /** The most recently changed agent, cached because most of a batch belongs to one agent. */
   #last: AgentChanges | undefined;
-  /** The callback of each appended change. `place` is the index of the change's rumors in `#rumors`. */
+  /** The commit callback of each event in this batch. `place` is the index of the event's rumors in `#rumors`. */
   readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
   readonly #rumors: JournalRecord['rumors'][number][] = [];
-  /** The node-wide values that this batch writes. An empty value deletes its key. */
+  /**
+   * The values that this batch writes for the node itself, not for an agent, such as the address book. An empty value
+   * deletes its key.
+   */
   readonly values: Map<string, Uint8Array> = new Map();
-  /** Packed id records (seen/id-record.ts): one array for each change that has any. */
+  /**
+   * The batch's updates of the seen-set, as packed id records (seen/id-record.ts): one array for each event that has
+   * any.
+   */
   readonly #ids: Uint8Array[] = [];
   /** Callbacks that run once the batch is on disk or has failed. */
   readonly waiting: (() => void)[] = [];

@@ -53,7 +53,10 @@ import type { EventChanges, CommitCallback, Remembered, RumorPart, SavedAgent, S
 /** How long preloaded agent states stay cached after the start. Our choice: ten times as long as a slow start. */
 const PRELOAD_LIFETIME_MS = 30_000;
 const NO_IDS = new Uint8Array(0);
-/** Key of the node-wide value that lists the agents whose erased values may still be in the files, in JSON. */
+/**
+ * The key of a JSON list of the agents whose deleted values may still be in the files of the journal or the database,
+ * and await physical erasure (purge/purger.ts).
+ */
 const UNPURGED = '~unpurged';
 
 const loadPurger = /* @__PURE__ */ lazily(() => import('./purge/purger.ts'));
@@ -75,7 +78,8 @@ export class LevelStore implements Store {
   readonly #journal: Journal;
   #writeBehind!: WriteBehind;
   /**
-   * The rumor log parts that {@link load} found, until their agent starts. A restart of the agent scans the journal.
+   * For each agent, where {@link load} found its rumor log in the journal. The agent's first start takes this entry,
+   * and each later start scans the journal again.
    */
   readonly #foundRumors = new Map<string, RumorPart[]>();
   readonly #hasRead = new Set<string>();
@@ -87,7 +91,7 @@ export class LevelStore implements Store {
   #closing: Promise<void> | undefined;
   #recovering: Promise<void> | undefined;
   #isEmptied = false;
-  /** A copy of the node-wide values, from which a wiped database is refilled. */
+  /** A copy of the values of `readMeta` and `writeMeta`, which are written again if a browser wipes the database. */
   readonly #values = new Map<string, Uint8Array>();
   readonly #unpurged = new Map<string, object>();
   #purger: Promise<Purger | undefined> | undefined;
@@ -144,7 +148,7 @@ export class LevelStore implements Store {
       this.#compaction.added(value.length / ID_RECORD_BYTES);
     }
     const checkpoint = await readPosition(db, CHECKPOINT_KEY);
-    // If LevelDB lost some of its last writes, the journal still has them.
+    // If LevelDB dropped corrupt writes while opening, the whole journal is replayed, since it still has them.
     const from = dropped === undefined ? checkpoint : 0;
     const needed = Math.min(from, await readPosition(db, RUMORS_KEY));
     const recoverAlone = async (): Promise<void> => {
@@ -207,15 +211,16 @@ export class LevelStore implements Store {
       return;
     }
     this.#states.take(changes.agent);
-    // The change's ids enter the seen-set at once, and stay if the write fails: this process did receive the rumor.
+    // The event's rumor ids enter the seen-set at once, and stay if the write fails: this process did receive the
+    // rumor.
     this.#openBatch.add(changes, done);
     if (changes.isErasure === true) this.#purge(changes.agent);
     this.#schedule();
   }
 
   /**
-   * Marks an agent for a purge, in the same record as its erasure. If the purger's chunk fails to load, the next
-   * erasure or start retries.
+   * Schedules the physical erasure of an agent's deleted values. The request is saved in the same journal record as the
+   * deletion. If the lazy import of the purger fails, the next erasure or start retries.
    */
   #purge(agent: string): void {
     const unpurged = this.#unpurged.set(agent, {});
@@ -260,7 +265,8 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Recovers the database. Concurrent calls share one attempt, since the journal and the write-behind may both fail.
+   * Makes the database writable again after a failure, and refills it if it was wiped. Concurrent calls share one
+   * attempt, since the journal and the write-behind buffer may both notice the failure.
    */
   #recover(): Promise<void> {
     const { recover, restoreHeader: refill } = this.#database;
@@ -272,7 +278,10 @@ export class LevelStore implements Store {
     return this.#recovering;
   }
 
-  /** Rewrites all state into a wiped database, once the batch in progress has been written. */
+  /**
+   * If a browser has wiped the database, writes the node's values again, and asks the agents to do the same. Does
+   * nothing while a group commit is being written, whose completion calls this method again.
+   */
   #refill(): void {
     if (!this.#isEmptied || this.#writing !== undefined) return;
     this.#isEmptied = false;
@@ -323,7 +332,7 @@ export class LevelStore implements Store {
     await this.flush();
     const found = this.#closing === undefined ? this.#states.take(agent) : undefined;
     if (found !== undefined) return savedAgent(found);
-    // Most topics are new, and need no disk read.
+    // An agent that never ran here, such as that of a newly joined topic, has no state, and needs no disk read.
     if (this.#closing === undefined && !this.#numbers.knows(agent)) return undefined;
     return this.#read((later) => readAgentState(this.#database.db, agent, later.values()));
   }
@@ -381,7 +390,7 @@ export class LevelStore implements Store {
     this.#compaction.saveState();
     await this.flush();
     await (await this.#purger)?.close();
-    // Discards node-wide values whose write failed, since no further batch will follow.
+    // Discards the values of `writeMeta` that wait for a retry after a failed write, since no commit will follow.
     this.#openBatch = this.#newBatch();
     await this.#writeBehind.close();
     await this.#ids.idle();
@@ -404,7 +413,7 @@ export class LevelStore implements Store {
 
   /**
    * Schedules a commit for the end of the next event-loop turn, unless {@link commit} is called first. The changes of
-   * that turn then share the record.
+   * that turn then share one journal record with those of the current turn.
    */
   #schedule(): void {
     this.#scheduled ??= nextTurn(() => (this.#scheduled = nextTurn(() => this.commit())));
@@ -416,8 +425,8 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Fails a batch, and also the changes appended since, which may depend on it. Node-wide values move to the next
-   * batch, but schedule no commit: on a full disk, that would be a busy loop.
+   * Fails a batch, and also the changes appended since, which may depend on it. The values of `writeMeta` move to the
+   * next batch for a retry, but schedule no commit: on a full disk, that would be a busy loop.
    */
   #failed(batch: Batch, cause: Error): void {
     const next = this.#openBatch;
@@ -436,7 +445,7 @@ export class LevelStore implements Store {
     }
   }
 
-  /** @param value `undefined` for a deletion */
+  /** Verifies a value's checksum, and caches the value if it is an agent's. @param value `undefined` for a deletion */
   #loadValue(key: Uint8Array, value: Uint8Array | undefined): void {
     const plain = value && checkedValue(key, value, 'a saved value');
     if (kindOf(key) === 'agents') this.#states.add(key, plain);
@@ -475,7 +484,10 @@ export class LevelStore implements Store {
     return damaged;
   }
 
-  /** Drops the segments that hold neither rumors nor unapplied changes, so that the next start need not read them. */
+  /**
+   * Drops the oldest journal segments if they hold neither rumors nor changes that the database lacks, so that the next
+   * start need not read them.
+   */
   async #trimJournal(): Promise<void> {
     const { end, oldestEnd = Infinity } = this.#journal;
     const needed = Math.min(end, this.#rumorsFrom);

@@ -17,8 +17,8 @@ const loadRepair = /* @__PURE__ */ lazily(() => import('./database/repair.ts'));
 
 export interface StoreOptions {
   /**
-   * `process`: acknowledged writes survive a killed process. `power`: they also survive a power cut, since each batch
-   * is synced.
+   * `process`: acknowledged writes survive a killed process. `power`: they also survive a power cut, since each group
+   * commit is synced to the disk.
    * @defaultValue process
    */
   readonly durability?: 'process' | 'power';
@@ -57,7 +57,7 @@ export async function openStore(
   }
 }
 
-/** Repairs the database in a directory, or starts a new one. */
+/** Repairs the corrupt database in a directory. If that fails, sets it aside and starts a new one. */
 async function rescueStore(
   dir: string,
   found: string,

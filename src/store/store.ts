@@ -7,19 +7,22 @@ import type { PeerId, RumorId } from '../base/ids.ts';
 
 /** All changes of one event. They reach the disk atomically. */
 export interface EventChanges {
-  /** The agent whose state this is. */
+  /** The name of the agent whose state the event changed. */
   readonly agent: string;
   readonly saves?: readonly ValueChange[];
   /**
-   * Requests physical erasure of all values that the agent has overwritten or deleted, now or earlier. The purge
-   * follows a little later: see purge/purger.ts.
+   * Requests physical erasure of all values that the agent has overwritten or deleted, now or earlier. The values leave
+   * the files a little later: see purge/purger.ts.
    */
   readonly isErasure?: boolean | undefined;
   readonly timers?: readonly TimerChange[];
   readonly remember?: readonly Remembered[];
-  /** The agent has processed every rumor of its log up to this number. */
+  /** The agent's cursor in its numbered rumor log: it has processed every rumor up to this number. */
   readonly handed?: number;
-  /** The next part of the agent's log of rumors. Append no other part until `done` is called for this one. */
+  /**
+   * Bytes to append to the agent's rumor log, which lives in the journal. Append no further rumors of this agent until
+   * the callback of this `append` has run.
+   */
   readonly rumors?: readonly Uint8Array[];
 }
 
@@ -37,7 +40,7 @@ export interface TimerChange {
 
 /**
  * An update of the seen-set. It is merged with the id's entry: the higher hop count wins, and flags stay set. Pass only
- * real changes, since each takes a record on disk.
+ * updates that change the entry, since each update takes a record on disk.
  */
 export interface Remembered extends Seen {
   readonly id: RumorId;
@@ -58,17 +61,20 @@ export interface SavedAgent {
   readonly saved: ReadonlyMap<string, Uint8Array>;
   /** The deadline of each timer by wire, in ms since 1970. */
   readonly timers: ReadonlyMap<string, number>;
-  /** The agent has processed every rumor of its log up to this number. */
+  /** The agent's cursor in its numbered rumor log: it has processed every rumor up to this number. */
   readonly handed: number;
 }
 
-/** A part of an agent's log of rumors, in the journal. */
+/** The location in the journal of one part of an agent's rumor log: the `rumors` of one `append`. */
 export interface RumorPart {
   readonly position: number;
   readonly length: number;
-  /** The total length of the agent's earlier parts that are still in the journal. */
+  /** This part's offset in the agent's rumor log: the total length of the earlier parts still in the journal. */
   readonly offset: number;
-  /** The part's first two bytes, as a little-endian number. */
+  /**
+   * The first two bytes of this part of the rumor log, as a little-endian number. From them the caller recognises a
+   * part that begins with a checkpoint, without reading it.
+   */
   readonly head: number;
 }
 
@@ -87,8 +93,8 @@ export interface Store {
   /** A random id of this database, 32 hex digits. A new one tells pals that the database was lost. */
   readonly incarnation: string;
   /**
-   * A hook that the owner sets. It is called if the database was wiped while open, as browsers do when a user clears a
-   * page's data. The owner must then append the whole state of every agent.
+   * A hook that the agent host sets. It is called if the database was wiped while open, as browsers do when a user
+   * clears a page's data. The host must then append the whole state of every agent.
    */
   emptied: () => void;
   /** The names of all agents and topics that ever ran here. */
@@ -97,28 +103,37 @@ export interface Store {
   readAgent(agent: string): Promise<SavedAgent | undefined>;
   /** Reads single values that an agent has saved. @returns `undefined` for each missing key */
   readValues(agent: string, keys: readonly string[]): Promise<readonly (Uint8Array | undefined)[]>;
-  /** Looks an id up in RAM. Includes everything passed to `markSeen` and `append`, even if its write failed. */
+  /**
+   * Looks a rumor id up in the seen-set in RAM. Includes everything passed to `markSeen` and `append`, even if its
+   * write failed.
+   */
   seen(id: RumorId): Seen | undefined;
   /** Whether the seen-set has the binary id at offset `at`. The first 16 bytes of the id are enough. */
   hasSeen(bytes: Uint8Array, at: number): boolean;
   /**
-   * The ids of one agent that are on disk, oldest first, each once. Empty for an agent that never ran here.
+   * Yields one agent's seen-set entries from the disk, for an export: oldest first, each id once. Empty for an agent
+   * that never ran here.
    * @throws HearsayError `HEARSAY_CLOSED`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`
    */
   replay(agent: string): AsyncIterable<SeenEntry>;
   /**
-   * Lists the parts of an agent's log of rumors, oldest first. Call it before the agent starts.
+   * Lists where the parts of an agent's rumor log are in the journal, oldest first. Call it before the agent starts.
    * @throws HearsayError `HEARSAY_STORE_FAILED` if the journal cannot be searched
    */
   findRumors(agent: string): Promise<readonly RumorPart[]>;
-  /** Reads bytes of a log of rumors. `done` gets `undefined` if they were dropped. */
+  /** Reads bytes of a rumor log at a journal position. `done` gets `undefined` if their segment was dropped. */
   readRumor(position: number, bytes: number, done: (record: Uint8Array | undefined) => void): void;
   /**
-   * Set when the rumor logs exceed their size. Everything before this position can be dropped, once the caller has
-   * appended again the rumors that are still needed.
+   * Set while the journal, which holds the rumor logs, has more segments than `limits.maxPayloadWindowBytes` needs.
+   * Everything before this journal position can be dropped, once the caller has appended again the rumors that are
+   * still needed.
    */
   readonly rumorsToDrop: number | undefined;
-  /** Drops the journal's segments before a position. @returns `false` if the database rejects writes at present */
+  /**
+   * Drops the journal's segments before a position.
+   * @returns `false`, and drops nothing, if the database lacks some of their changes because it rejects writes at
+   *   present
+   */
   dropRumors(before: number): Promise<boolean>;
   /** Adds an id to the seen-set in RAM. It reaches the disk only with an `append` that includes it. */
   markSeen(entry: Remembered): void;
@@ -126,30 +141,30 @@ export interface Store {
   readonly seenCount: number;
   readonly hasNewestSchema: boolean;
   /**
-   * Makes releases that do not know the newest schema refuse this database, permanently. Wait for it before appending
-   * data that they would misread.
+   * Makes releases that do not know the newest database schema refuse this database, permanently. Await the result
+   * before appending data that such releases would misread.
    * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`
    */
   raiseSchema(): Promise<void>;
-  /** Reads a node-wide value, such as the address book. */
+  /** Reads a value that belongs to the node itself, not to an agent, such as the address book. */
   readMeta(key: string): Promise<Uint8Array | undefined>;
   /**
-   * Writes a node-wide value with the next batch, and retries if that batch fails. `readMeta` returns the value at
-   * once. An empty value deletes the key.
+   * Writes a value that belongs to the node itself, not to an agent, with the next group commit, and retries if that
+   * commit fails. `readMeta` returns the value at once. An empty value deletes the key.
    */
   writeMeta(key: string, value: Uint8Array): void;
   /**
-   * Writes the changes with the next batch. `done` is called once the batch is on disk, in the order of the calls. If
-   * the batch cannot be written, nothing of it is on disk, and `done` gets `HEARSAY_STORE_FAILED`. So does every other
-   * pending change, since it may depend on the lost ones.
+   * Writes one event's changes with the next group commit (batch). `done` is called once the batch is on disk, in the
+   * order of the calls. If the batch cannot be written, nothing of it is on disk, and `done` gets
+   * `HEARSAY_STORE_FAILED`. So does every other pending change, since it may depend on the lost ones.
    *
    * The caller provides backpressure, by counting the outstanding `done` calls. It must not change `saves` and `rumors`
    * until `done` is called.
    */
   append(changes: EventChanges, done: CommitCallback): void;
   /**
-   * Writes the batch now, not at the end of this turn. In a node's own directory it is on disk when this returns,
-   * unless it has more than 1 MiB or `durability` is `power`.
+   * Starts the pending group commit now, without waiting for the end of the turn. In a node's own directory the commit
+   * is on disk when this method returns, unless it has more than 1 MiB or `durability` is `power`.
    */
   commit(): void;
   /** Resolves when everything appended so far is on disk or has failed. */

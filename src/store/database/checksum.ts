@@ -1,6 +1,6 @@
 /**
  * Appends to every value a CRC-32 of key and value. LevelDB does not verify its own checksums on reads, so it would
- * miss a flipped byte. This detects accidents, not tampering.
+ * miss a flipped byte. The CRC detects accidents, not tampering.
  */
 import { crc32 } from '#platform';
 import { writeUint32 } from './key-layout.ts';
@@ -16,8 +16,8 @@ export function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
 }
 
 /**
- * Writes the checksum into the last {@link CHECKSUM_BYTES} of `padded`, which must be free. This avoids copying large
- * batches.
+ * Writes the checksum into the last {@link CHECKSUM_BYTES} of `padded`, which must be free. Unlike `withChecksum`, this
+ * function does not copy the value, which may be large.
  */
 export function writeChecksum(key: Uint8Array, padded: Uint8Array): void {
   const length = padded.length - CHECKSUM_BYTES;
@@ -28,7 +28,8 @@ export function writeChecksum(key: Uint8Array, padded: Uint8Array): void {
 export function withoutChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
   const length = stored.length - CHECKSUM_BYTES;
   if (length < 0) return undefined;
-  // A plain Uint8Array, not LevelDB's Buffer, for which V8 would compile the decoder a second time.
+  // Returns a plain Uint8Array, not LevelDB's Buffer: for a second array type, V8 would compile the CBOR decoder a
+  // second time.
   const value = new Uint8Array(stored.buffer, stored.byteOffset, length);
   return new DataView(stored.buffer, stored.byteOffset, stored.byteLength).getUint32(length) === checksum(key, value)
     ? value

@@ -4,20 +4,22 @@ import type { Database } from './database.ts';
 
 /**
  * Makes a failed database writable again, or rejects with the reason. A browser may close its database at any time, and
- * LevelDB needs a new log after a failed write. `undefined` for a database that needs no recovery.
+ * LevelDB must start a new write-ahead log of its own after a failed write. `undefined` for a database that needs no
+ * recovery.
  */
 export type Recover = (() => Promise<void>) | undefined;
 
 export interface DatabaseHandle {
   readonly db: Database;
-  /** LevelDB's message about unreadable entries that it dropped from its log while opening, if any. */
+  /** LevelDB's message about unreadable entries that it dropped from its own write-ahead log while opening, if any. */
   readonly dropped: string | undefined;
   /**
    * Creates the journal that belongs to this database.
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
    * @param secret masks the record headers, see journal/record.ts
-   * @param recover used by a journal that is stored inside the database
+   * @param recover makes the database writable after a failure. Only a journal that is stored inside the database uses
+   *   it
    */
   readonly makeJournal: (keptBytes: number, isSynced: boolean, secret: number, recover: Recover) => Journal;
   readonly recover: Recover;

@@ -7,13 +7,13 @@ import { HearsayError } from '../../base/errors.ts';
 import { withChecksum, writeChecksum, withoutChecksum } from './checksum.ts';
 
 /**
- * Any `abstract-level` database, whatever its encodings. The class is invariant in them, so no narrower type accepts
- * all.
+ * Any `abstract-level` database, whatever its encodings. `AbstractLevel` is invariant in its type parameters, so no
+ * type narrower than `any` accepts every database.
  */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyLevel = AbstractLevel<any, any, any>;
 
-/** The database as the store uses it: each call names its encodings. */
+/** The database as hearsay uses it: each read and write names its key and value encodings, see {@link VIEW}. */
 export type Database = AbstractLevel<string | Uint8Array | Buffer, unknown, unknown>;
 
 /** The options that make keys and values bytes, whatever the database's default encodings are. */
@@ -32,7 +32,8 @@ export function put(key: Uint8Array, value: Uint8Array): Operation {
 }
 
 /**
- * Like {@link put}, for a value with free bytes for the checksum at its end. The database takes ownership of the array.
+ * Like {@link put}, without a copy: `padded` ends with free bytes for the checksum. The database takes ownership of the
+ * array.
  */
 export function putInPlace(key: Uint8Array, padded: Uint8Array): Operation {
   writeChecksum(key, padded);
@@ -77,7 +78,10 @@ export function isDamage(error: unknown): error is HearsayError {
   return error instanceof HearsayError && error.code === 'HEARSAY_STORE_DAMAGED';
 }
 
-/** Creates the error for corruption. @param found completes "The database is damaged: …". It must not contain data. */
+/**
+ * Creates the error for corruption.
+ * @param found completes "The database is damaged: …". It must not quote stored data.
+ */
 export function damage(found: string, cause?: unknown): HearsayError {
   return new HearsayError('HEARSAY_STORE_DAMAGED', {
     field: 'store',
@@ -88,8 +92,8 @@ export function damage(found: string, cause?: unknown): HearsayError {
 }
 
 /**
- * The innermost cause, since `abstract-level` wraps errors. It need not be an `instanceof Error`: native errors may
- * come from another realm.
+ * The innermost `cause` of an error, since `abstract-level` wraps errors. The cause need not be an `instanceof Error`:
+ * native errors may come from another realm.
  */
 export function rootCause(error: unknown): { readonly code: unknown; readonly message: string } {
   let root = error as

@@ -1,6 +1,6 @@
 /**
  * Reclaims the disk space of deleted entries by manual compaction. LevelDB compacts tables when new keys fall between
- * existing ones. The keys of a log only rise, so its tables would otherwise stay forever.
+ * existing ones. The keys of the journal and of the seen-log only rise, so their tables would otherwise stay forever.
  */
 import { VIEW } from './database.ts';
 import type { Database } from './database.ts';
@@ -14,8 +14,8 @@ interface CompactableDatabase {
 export const KEYS: { readonly keyEncoding: 'view' } = { keyEncoding: VIEW.keyEncoding };
 /**
  * The least reclaimable size that justifies a compaction. Our choice: as much as LevelDB collects before it writes a
- * table. More saves no work, and closing waits longer (measured on a busy disk: up to 2 s for 4 MiB, up to 13 s for 16
- * MiB).
+ * table. A higher threshold saves no work, and makes closing wait longer for a running compaction (measured on a busy
+ * disk: up to 2 s for 4 MiB, up to 13 s for 16 MiB).
  */
 export const WORTHWHILE_BYTES: number = 4 * 1024 * 1024;
 
@@ -25,17 +25,17 @@ export function compactable(db: Database): CompactableDatabase | undefined {
   return approximateSize === true && compactRange === true ? (db as unknown as CompactableDatabase) : undefined;
 }
 
-/** Compacts the deleted prefix of one log in the database. */
+/** Compacts the deleted prefix of an append-only key range in the database: the journal or the seen-log. */
 export class DiskSpace {
   readonly #db: CompactableDatabase | undefined;
   readonly #start: Uint8Array;
-  /** The end of the range that is waiting for compaction. */
+  /** The end of the key range that is waiting for compaction. */
   #waiting: Uint8Array | undefined;
   /** Bytes that the last compaction could not free, because an open iterator still reads them. */
   #pinned = 0;
   #running: Promise<void> | undefined;
 
-  /** @param start the first key that the log can have */
+  /** @param start the lowest possible key of the append-only range */
   constructor(db: Database, start: Uint8Array) {
     this.#db = compactable(db);
     this.#start = start;
@@ -59,7 +59,7 @@ export class DiskSpace {
   async #run(db: CompactableDatabase): Promise<void> {
     for (let end = this.#waiting; end !== undefined; end = this.#waiting) {
       this.#waiting = undefined;
-      // A failure costs space, not data. The next delete tries again.
+      // A failed compaction costs disk space, not data. The next call of `reclaim` tries again.
       await this.#compact(db, end).catch(() => undefined);
     }
     this.#running = undefined;
@@ -67,7 +67,8 @@ export class DiskSpace {
 
   async #compact(db: CompactableDatabase, end: Uint8Array): Promise<void> {
     const range = [this.#start, end, KEYS] as const;
-    // The threshold includes twice the pinned bytes. Otherwise every delete would compact them again.
+    // The threshold rises by twice the bytes that the last compaction could not free. Otherwise every delete would
+    // compact those bytes again, in vain.
     if ((await db.approximateSize(...range)) < WORTHWHILE_BYTES + 2 * this.#pinned) return;
     await db.compactRange(...range);
     this.#pinned = await db.approximateSize(...range);

@@ -1,7 +1,7 @@
 /**
  * Locks a LevelDB folder for one node, in the cases that LevelDB's own lock misses. That lock is a per-process lock on
  * the file `LOCK`, and is released as soon as the process closes any descriptor of that file. So a second attempt to
- * open the folder from the same process would release it.
+ * open the folder from the same process would release LevelDB's lock.
  */
 import { mkdtemp, open, readFile, realpath, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,8 +12,8 @@ const LOCK_FILE = 'LOCK';
 
 const HELD = Symbol.for('hearsay/held-folders');
 /**
- * Folders that nodes of this process hold, or are about to open. The set is global, since hot reloading loads this
- * module again.
+ * Folders that nodes of this process hold, or are about to open. The set is on `globalThis`, since hot reloading loads
+ * this module again.
  */
 const held: Set<string> = ((globalThis as { [HELD]?: Set<string> })[HELD] ??= new Set());
 
@@ -28,24 +28,26 @@ export async function holdFolder(folder: string): Promise<() => void> {
   if (held.has(name)) throw taken;
   held.add(name);
   const release = (): void => void held.delete(name);
-  // The set can miss a holder: a worker thread has its own set, and a mounted folder has two real paths.
+  // The set `held` can miss a node of this process: a worker thread has its own set, and a mounted folder has two real
+  // paths.
   if (!(await isLockedHere(join(folder, LOCK_FILE)))) return release;
   release();
   throw taken;
 }
 
 /**
- * Runs `work` under the inter-process lock, for changes to the files of a held folder whose database is closed. LevelDB
- * takes no lock for such changes.
+ * Runs `work` under the inter-process lock, to repair, check or move the files of a closed database. LevelDB takes no
+ * lock for such work. The caller must already have called {@link holdFolder}.
  * @throws an error with the code `LEVEL_LOCKED` if another process uses the folder
  */
 export async function withLock<T>(folder: string, work: () => Promise<T>): Promise<T> {
   const lock = join(folder, LOCK_FILE);
-  // While another process uses the folder, Windows refuses both this open and any move of its open files.
+  // While another process uses the folder, Windows refuses to open `LOCK`, and to move the folder's open files. So on
+  // Windows this `open` is the whole check.
   await (await open(lock, 'a')).close();
   if (process.platform === 'win32') return work();
-  // Node cannot lock a file, but LevelDB can. So this opens an empty database whose `LOCK` is a symlink to the
-  // folder's.
+  // Node cannot lock a file, but LevelDB can. So the lock is taken by opening an empty database whose `LOCK` is a
+  // symlink to the folder's `LOCK`.
   const scratch = await mkdtemp(join(tmpdir(), 'hearsay-lock-'));
   try {
     await symlink(await realpath(lock), join(scratch, LOCK_FILE));

@@ -44,7 +44,7 @@ export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandl
 class LockedDatabase {
   readonly #dir: string;
   #unlock: () => void = () => undefined;
-  /** Set once the lock is lost, so that another tab may own the database. */
+  /** True once this tab has lost the cross-tab lock. Another tab may then own the database, so it is not reopened. */
   #isLost = false;
   db!: Database;
 
@@ -71,7 +71,9 @@ class LockedDatabase {
     }
   }
 
-  /** Reopens the database. Browsers close those of background pages, and of pages whose data the user deletes. */
+  /**
+   * Reopens the database. Browsers close the databases of background pages, and of pages whose data the user deletes.
+   */
   async reopen(): Promise<void> {
     if (this.#isLost) throw new Error('another tab may have taken over. Reload this page');
     if (this.db.status === 'open') await this.db.close();
@@ -103,12 +105,17 @@ export function recoveryOf(_db: Database, _isOurs: boolean): undefined {
   return undefined;
 }
 
-/** Only opens the database, since the browser repairs its own files. */
+/**
+ * The browser's counterpart of LevelDB's repair. It only opens the database, since the browser repairs its own files.
+ */
 export async function repairFiles(dir: string): Promise<RepairedDatabase> {
   return { ...(await openDir(dir, false)), lost: [], kept: undefined };
 }
 
-/** Copies the database, since IndexedDB cannot rename one, and empties it. @returns the name of the copy */
+/**
+ * Sets a corrupt database aside: copies it to a new name, since IndexedDB cannot rename, and empties the original.
+ * @returns the name of the copy
+ */
 export async function moveAside(dir: string, suffix: string): Promise<string> {
   const kept = dir + suffix;
   const { db, release } = await openDir(dir, false);
@@ -130,7 +137,10 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
   await release();
 }
 
-/** Never finds a torn table, since the browser manages its own files. */
+/**
+ * The browser's counterpart of the check for a truncated LevelDB table. It never finds one, since the browser manages
+ * its own files.
+ */
 export function findTorn(_dir: string, _error: unknown): Promise<string | undefined> {
   return Promise.resolve(undefined);
 }

@@ -14,7 +14,7 @@ import { agentOf, BUCKET_MS, hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_
 import { loadLevel } from './load-level.ts';
 import { withoutChecksum } from './checksum.ts';
 
-/** The contents of a database. Bytes are those of keys and values, before LevelDB compresses them. */
+/** Statistics of a database. The sizes of entries count keys and values, before LevelDB compresses them. */
 export interface Inspection {
   readonly schema: number;
   /** The total size of all files. */
@@ -25,19 +25,19 @@ export interface Inspection {
   /** The size of the journal, which holds rumors and the most recent changes. */
   readonly journalBytes: number;
   readonly agents: readonly AgentInspection[];
-  /** The count and size of the node-wide values. */
+  /** The count and size of the values that belong to the node itself, not to an agent, such as the address book. */
   readonly values: { readonly count: number; readonly bytes: number };
 }
 
 export interface LogInspection {
-  /** The number of batches in the seen-log. */
+  /** The number of database entries in the seen-log (the seen-set on disk). Each holds a batch of rumor ids. */
   readonly groups: number;
-  /** The number of id records. An id counts once for each time that it was written. */
+  /** The number of id records in the seen-log. A rumor id counts once for each time that it was written. */
   readonly records: number;
   readonly bytes: number;
-  /** The start of the oldest six-hour bucket, in ms since 1970; `undefined` if the log is empty. */
+  /** The start of the oldest six-hour period with ids in the seen-log, in ms since 1970. `undefined` if it has none. */
   readonly oldestMs: number | undefined;
-  /** The start of the newest six-hour bucket. */
+  /** The start of the newest six-hour period with ids in the seen-log, in ms since 1970. */
   readonly newestMs: number | undefined;
 }
 
@@ -48,12 +48,13 @@ export interface AgentInspection {
 }
 
 /**
- * The most attempts at a consistent copy, since a busy node changes its files meanwhile. Our choice: 1 in 12 failed.
+ * The most attempts at a consistent copy, since a busy node changes its files during the copy. Our choice: 1 copy in 12
+ * was inconsistent when measured.
  */
 const MAX_COPIES = 5;
 
 /**
- * Reads the database in `<dir>/db`. A node may be using it, and it may have any schema.
+ * Reads the database in `<dir>/db`. A node may be using the database, which may have any schema version.
  * @throws HearsayError `HEARSAY_STORE_DAMAGED` if it cannot be opened, `HEARSAY_STORE_FAILED` if there is none, or no
  *   room for the copy
  */

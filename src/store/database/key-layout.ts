@@ -16,35 +16,41 @@
  * Every value ends with a checksum (checksum.ts), except those of `schema`, `migrating` and the journal. Sans-I/O.
  */
 
-/** The schema of a new database. Raise it when any key or value changes, and add a step to migrations.ts. */
+/**
+ * The schema version of a new database. Raise it when the format of any key or value changes, and add a step to
+ * migrations.ts.
+ */
 export const SCHEMA_VERSION = 5;
 /**
- * The newest schema that this code reads. Schema 6 has the keys of 5, and may hold groups of protocol v3, which release
- * 9ff840f would run as v2. A database gets it with its first such group, so other databases can still be downgraded to
- * that release.
+ * The newest database schema that this code reads. Schema 6 has the key layout of schema 5, and may hold groups of
+ * protocol v3, which release 9ff840f would run as v2. A database moves to schema 6 only with its first v3 group, so
+ * other databases can still be downgraded to that release.
  */
 export const NEWEST_SCHEMA = 6;
 
-/** The schema's number, as stored. */
+/** Encodes the database's schema version as it is stored: in ASCII digits. */
 export function schemaBytes(version: number): Uint8Array {
   return Uint8Array.from(String(version), (digit) => digit.charCodeAt(0));
 }
 
-/** Seen ids expire in buckets of six hours (our choice). */
+/** The length of a time bucket: the ids that entered the seen-set within it expire together (our choice: 6 hours). */
 export const BUCKET_MS: number = 6 * 60 * 60 * 1000;
 
-/** A position in the seen-log, which is ordered by bucket, then by sequence. */
+/** A position in the seen-log (the seen-set on disk), which is ordered by time bucket, then by sequence number. */
 export interface LogPosition {
-  /** Six-hour periods since 1970, below 2^32. */
+  /** The time bucket: the number of six-hour periods since 1970, below 2^32. */
   readonly bucket: number;
-  /** Number of the batch, below 2^53. */
+  /** The sequence number of a batch of rumor ids, below 2^53. */
   readonly sequence: number;
 }
 
 /** The position before every batch of the seen-log. */
 export const LOG_START: LogPosition = { bucket: 0, sequence: 0 };
 
-/** The kinds of entries that agents have, as the byte in their keys. */
+/**
+ * The kinds of database entries of an agent, as the byte that follows its name in the key. `ran` holds the agent's
+ * number, and `handed` the number of the last rumor that it has processed.
+ */
 export const AgentPart = { ran: 0, saved: 1, timer: 2, handed: 3 } as const;
 
 const LETTER = { header: 0x68, journal: 0x6a, values: 0x6d, agents: 0x61, ids: 0x73 } as const;
@@ -52,7 +58,10 @@ const KINDS = Object.keys(LETTER) as readonly (keyof typeof LETTER)[];
 const LOG_KEY_BYTES = 13;
 const TWO_TO_32 = 0x1_0000_0000;
 
-/** The key of the schema's number. It must never change, since every release reads it to identify the schema. */
+/**
+ * The key of the database's schema version. This key must never change, since every release reads it to identify the
+ * schema.
+ */
 export const SCHEMA_KEY: Uint8Array = headerKey('schema');
 export const INCARNATION_KEY: Uint8Array = headerKey('incarnation');
 export const MIGRATING_KEY: Uint8Array = headerKey('migrating');
@@ -65,7 +74,7 @@ interface KeyRange {
   readonly lt: Uint8Array;
 }
 
-/** The key ranges of agent state, the header and node-wide values. */
+/** The key ranges that a start verifies: agent state, the database's header, and the values of the node itself. */
 export const VALUES_RANGES: readonly KeyRange[] = [LETTER.agents, LETTER.header, LETTER.values].map(rangeOf);
 
 /** The key range of a journal that is stored in the database. */
@@ -98,12 +107,15 @@ export function hasChecksum(key: Uint8Array): boolean {
   return !isSame(key, SCHEMA_KEY) && !isSame(key, MIGRATING_KEY) && key[0] !== LETTER.journal;
 }
 
-/** The bucket of a time in ms since 1970. Times before 1970 are in bucket 0. */
+/**
+ * The number of the six-hour time bucket that contains `ms`, a time in ms since 1970. Times before 1970 are in bucket
+ * 0.
+ */
 export function bucketOf(ms: number): number {
   return Math.max(Math.floor(ms / BUCKET_MS), 0);
 }
 
-/** The key of a batch of ids. */
+/** The database key of a batch of rumor ids in the seen-log. */
 export function logKey({ bucket, sequence }: LogPosition): Uint8Array {
   const key = new Uint8Array(LOG_KEY_BYTES);
   key[0] = LETTER.ids;
@@ -127,7 +139,7 @@ export function isBefore(a: LogPosition, b: LogPosition): boolean {
   return a.bucket < b.bucket || (a.bucket === b.bucket && a.sequence < b.sequence);
 }
 
-/** The key of a node-wide value. */
+/** The database key of a value that belongs to the node itself, not to an agent, such as the address book. */
 export function valueKey(key: string): Uint8Array {
   const bytes = new Uint8Array(1 + 2 * key.length);
   bytes[0] = LETTER.values;
@@ -140,7 +152,11 @@ export function valueName(key: Uint8Array): string {
   return readText(key, 1);
 }
 
-/** The key of an agent's entry. @param name a saved value's key or a timer's wire; empty for `ran` and `handed` */
+/**
+ * The database key of an agent's entry.
+ * @param part a value of {@link AgentPart}
+ * @param name a saved value's key or a timer's wire; empty for `ran` and `handed`
+ */
 export function agentKey(agent: string, part: number, name = ''): Uint8Array {
   const head = 5 + 2 * agent.length;
   const key = new Uint8Array(head + 1 + 2 * name.length);
@@ -159,8 +175,9 @@ export function agentEnd(agent: string): Uint8Array {
 }
 
 /**
- * Returns a test of whether a key belongs to `agent`. It decodes no names, since thousands of changes may be pending
- * while many groups open. It compares from the end, because the names of groups share a prefix.
+ * Returns a predicate: whether a database key belongs to `agent`. For speed it compares bytes and decodes no names,
+ * since each group that opens tests thousands of pending changes. It compares from the end of the name, because the
+ * agent names of groups share a prefix.
  */
 export function isKeyOf(agent: string): (key: Uint8Array) => boolean {
   const head = agentKey(agent, 0).subarray(0, -1);
@@ -204,7 +221,10 @@ function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
-/** Scratch space for the fast path of short Latin-1 names. Decoding names is much of the time to open a long group. */
+/**
+ * Scratch space for the fast path of `readText`, for short Latin-1 names. Decoding the names in database keys takes
+ * much of the time to open a group with many messages.
+ */
 const latin = new Uint8Array(256);
 
 // Names are stored as UTF-16: they may be any string, and UTF-8 would map all lone surrogates to one character.
@@ -228,6 +248,7 @@ function readText(bytes: Uint8Array, at: number): string {
   }
   const units = new Uint16Array(length);
   for (let i = 0; i < units.length; i += 1) units[i] = (bytes[at + 2 * i]! << 8) | bytes[at + 2 * i + 1]!;
-  // Converts in one call. Character by character, this dominated the time to open a long group.
+  // Converts all code units in one call. Converting them one by one dominated the time to open a group with many
+  // messages.
   return String.fromCharCode.apply(undefined, units as unknown as number[]);
 }

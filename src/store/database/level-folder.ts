@@ -23,14 +23,20 @@ const TABLE: RegExp = /\.(ldb|sst)$/;
 const NAMED_TABLE: RegExp = /[0-9]+\.(ldb|sst)/;
 /** The magic number in the last 8 bytes of every LevelDB table. */
 const TABLE_END = '57fb808b247547db';
-/** Matches LevelDB's message, in its file LOG, about log entries that it dropped. */
+/** Matches LevelDB's message, in its file LOG, about corrupt entries that it dropped from its write-ahead log. */
 const DROPPED: RegExp = /[0-9]+\.log: dropping [0-9]+ bytes; .*/;
-/** The size of LevelDB's block cache. Our choice: a few full batches, since a running node rarely reads. */
+/**
+ * The size of LevelDB's block cache. Our choice: small, enough for a few full batches of the seen-log (256 KiB each),
+ * since a running node rarely reads.
+ */
 const CACHE_BYTES: number = 1024 * 1024;
 
 /** Matches the system's errors for a file system that cannot lock files. */
 const NO_LOCKS: RegExp = /no locks available|not supported|not implemented/i;
-/** The polling interval for a directory that another node is using. Our choice: a person hardly notices it. */
+/**
+ * The interval between attempts to open a directory that another node is using. Our choice: a person hardly notices
+ * such a delay.
+ */
 const RETRY_MS = 100;
 
 /**
@@ -45,7 +51,8 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
       throw failed(dir, `The directory ${dir} cannot be created: ${cause.code}.`, cause);
     });
     await makeDirectory(folder);
-    // An existing or copied folder may have a wider mode. A file system without modes refuses, which is harmless.
+    // An existing or copied folder may be readable by other users. On a file system without permission bits `chmod`
+    // fails, which is harmless.
     await chmod(folder, 0o700).catch(() => undefined);
     const { db, letGo } = await openFiles(folder, wait);
     const reopener = new Reopener(db, folder);
@@ -102,9 +109,10 @@ export function repairFiles(dir: string): Promise<RepairedDatabase> {
       const { Level } = await loadLevel();
       // The types of `level` lack `repair`, because its browser build has none.
       const { repair } = Level as unknown as { repair(location: string): Promise<void> };
-      // Without free space for new tables, a repair would lose the contents of LevelDB's logs.
+      // Without free space for new tables, a repair would lose the contents of LevelDB's own write-ahead logs.
       await withLock(folder, () => expectFreeSpace(folder).then(() => repair(folder)));
-      // Only tables count as lost: LevelDB also moves its log and manifest to `lost`, after reading them.
+      // Only tables count as lost: LevelDB also moves its write-ahead log and its manifest to `lost`, after reading
+      // them.
       const lost = (await filesIn(join(folder, 'lost'))).filter((file) => TABLE.test(file) && !before.has(file));
       const db: Database = new Level<unknown, unknown>(folder, { createIfMissing: false });
       await db.open();
@@ -136,7 +144,7 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
 async function renameHeld(dir: string, from: string, to: string): Promise<void> {
   const folder = join(dir, DATABASE_FOLDER);
   await withStoreErrors(dir, async () => {
-    // The new database may have failed before there was a folder.
+    // The lock needs a folder. When a move is undone, the new database may have failed before it created one.
     await makeDirectory(folder);
     const letGo = await holdFolder(folder);
     try {
@@ -184,7 +192,8 @@ async function checkFiles(folder: string): Promise<boolean> {
   const [manifest] = /^MANIFEST-[0-9]+(?=\n$)/.exec(current) ?? [];
   // LevelDB itself reports any other content of CURRENT as corruption.
   if (manifest !== undefined && !files.includes(manifest)) throw damage(`the file ${manifest} is missing`);
-  // Once a database was opened, it always has a log. Without it, the last writes are lost.
+  // Once a database was opened, it always has LevelDB's write-ahead log, a `.log` file. If that file is missing, the
+  // last writes are lost.
   if (current !== 'MANIFEST-000001\n' && !files.some((file) => file.endsWith('.log')))
     throw damage('the log file is missing');
   return false;

@@ -19,12 +19,15 @@ import {
 } from './key-layout.ts';
 import { withChecksum } from './checksum.ts';
 
-/** Converts a value to the next schema. Returning `undefined` deletes it. */
+/** Converts one database value to the next schema version. Returning `undefined` deletes the entry. */
 type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined;
 
 /** `STEPS[n]` migrates from schema n + 1 to n + 2. Never change a step that was released. */
 const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll];
-/** The limits of one migration batch, in entries and in bytes. Our choice: a few full batches of the store. */
+/**
+ * The limits of one migration batch, in entries and in bytes. Our choice: a few full batches of the seen-log (256 KiB
+ * each).
+ */
 const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -32,7 +35,7 @@ const SCHEMA_1_RECORD_BYTES = 33;
 
 /**
  * Brings a database to {@link SCHEMA_VERSION}. An interrupted migration is finished first.
- * @param version the schema in its header
+ * @param version the schema version in the database's header
  * @throws HearsayError `HEARSAY_STORE_DAMAGED` for an invalid value, and errors of the database
  */
 export async function migrate(db: Database, version: number): Promise<void> {
@@ -50,7 +53,7 @@ export async function migrate(db: Database, version: number): Promise<void> {
   }
 }
 
-/** Completes the step from schema `from`. @param after the last key that is already migrated */
+/** Completes the migration step that starts from schema `from`. @param after the last key that is already migrated */
 async function finish(db: Database, from: number, after: Uint8Array): Promise<void> {
   const step = STEPS[from - 1];
   if (step === undefined) throw damage(`it notes an unknown migration from schema ${from}`);
@@ -84,11 +87,11 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
 }
 
 /**
- * A step that only raises the schema number, for data that their owner converts on opening. An earlier release would
- * not find the converted data, and so must refuse the directory.
+ * A step that only raises the schema number, for data that a higher layer converts itself when it opens them. An
+ * earlier release would not find the converted data, and so must refuse the directory.
  *
- * 3 to 4: documents are stored as chains (src/groups/keepers/client/chain.ts). 4 to 5: a group's older messages are
- * stored in blocks (src/groups/messages/blocks.ts).
+ * 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain.ts). 4 to 5: a group's
+ * older messages are stored in blocks (src/groups/messages/blocks.ts).
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;
@@ -103,8 +106,8 @@ function dropLogs(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * Schema 1 to 2: every value gets a checksum. Every id record gets three bytes for its source and its agent, which are
- * zero because schema 1 did not record them.
+ * Schema 1 to 2: every value gets a checksum. Every id record gets three bytes, for the peer that sent the rumor and
+ * for its agent. These bytes are zero because schema 1 did not record them.
  */
 function addChecksumsAndWiden(key: Uint8Array, value: Uint8Array): Uint8Array {
   return withChecksum(key, kindOf(key) === 'ids' ? widenIdRecords(value) : value);

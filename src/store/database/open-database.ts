@@ -30,13 +30,20 @@ export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | 
 /** A database with a valid header and the current schema. */
 export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
-  /** The per-database secret that keys source tags (seen/source-tags.ts) and masks the headers of journal records. */
+  /**
+   * A random secret of this database. It keys the hash of the peers that sent rumors (seen/source-tags.ts), and masks
+   * the headers of journal records.
+   */
   readonly sourcesSecret: Uint8Array;
   /**
-   * The schema number in the header. Update it after writing a new one, since {@link restoreHeader} writes this value.
+   * The schema version in the database's header. Update this field after writing a new version, since
+   * {@link restoreHeader} writes this value.
    */
   schema: number;
-  /** Rewrites the header if the database was wiped while it was open. @returns whether it was wiped */
+  /**
+   * Rewrites the database's header (schema version, id and secret) if the database was wiped while it was open.
+   * @returns whether it was wiped
+   */
   readonly restoreHeader: () => Promise<boolean>;
 }
 
@@ -46,7 +53,10 @@ const INCARNATION_BYTES = 16;
 
 const loadMigrations = /* @__PURE__ */ lazily(() => import('./migrations.ts'));
 
-/** The sublevel prefixes in use in each database that a caller opened. Directories use a lock instead. */
+/**
+ * The sublevel prefixes in use in each database that a caller opened, so that two nodes cannot share a sublevel. A
+ * node's directory has a file lock instead.
+ */
 const inUse = new WeakMap<Database, Set<string>>();
 
 /**
@@ -62,7 +72,7 @@ export async function openDatabase(place: StoreLocation): Promise<OpenedDatabase
     return opened;
   } catch (error) {
     await handle.release();
-    // `abstract-level` 1 throws this for a missing key.
+    // Only version 1 of `abstract-level`, which is not supported, throws `LEVEL_NOT_FOUND` for a missing key.
     if (rootCause(error).code !== 'LEVEL_NOT_FOUND') throw storeError(error);
     throw new HearsayError('HEARSAY_BAD_CONFIG', {
       field: 'store',
@@ -97,14 +107,15 @@ async function openGiven(db: Database): Promise<DatabaseHandle> {
 }
 
 /**
- * The root database of a sublevel, and its prefix there. Identity is no use: each `sublevel` call makes a new object.
+ * The root database of a sublevel, and its prefix there. The pair identifies the sublevel, which object identity
+ * cannot: each `sublevel` call makes a new object.
  */
 function placeOf(db: Database): { readonly root: Database; readonly prefix: string } {
   const { parent, prefix = '' } = db as { readonly parent?: Database | null; readonly prefix?: string };
   return { root: parent ? placeOf(parent).root : db, prefix };
 }
 
-/** Checks the schema, or writes the header of an empty database. */
+/** Reads the database's header, and migrates an earlier schema. An empty database gets a new header first. */
 async function readHeader(db: Database, where: string): Promise<Header> {
   const stored = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
   const version = stored === undefined ? SCHEMA_VERSION : versionOf(stored);
@@ -154,8 +165,8 @@ async function restoreHeader(db: Database, { incarnation, sourcesSecret, schema 
 }
 
 /**
- * Reads the secret, or creates a missing one. With a new secret, ids in the seen-set are no longer attributed to the
- * peers that sent them.
+ * Reads the database's random secret (see `sourcesSecret`), or creates it if it is missing. With a new secret, ids in
+ * the seen-set are no longer attributed to the peers that sent them.
  */
 async function readSourcesSecret(db: Database): Promise<Uint8Array> {
   const found = await readChecked(db, SOURCES_KEY, 'a secret');

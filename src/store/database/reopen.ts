@@ -1,6 +1,6 @@
 /**
- * Recovers a LevelDB after a failed write, by making it start a new log. LevelDB would otherwise append after the torn
- * record, and its recovery may skip everything that follows that record.
+ * Recovers a LevelDB after a failed write, by making it start a new write-ahead log of its own. LevelDB would otherwise
+ * append after the torn record, and its recovery may skip everything that follows that record.
  */
 import { randomBytes } from 'node:crypto';
 import { readFile, rm, statfs, writeFile } from 'node:fs/promises';
@@ -10,8 +10,8 @@ import { VIEW } from './database.ts';
 import type { Database } from './database.ts';
 
 /**
- * The free space that recovery requires, since the current log becomes a table of 4 MiB. Our choice: four times that
- * must be free, and a trial write of twice that must succeed.
+ * The free space that recovery requires, since LevelDB turns its write-ahead log into a table of up to 4 MiB. Our
+ * choice: 16 MiB must be free, and a trial write of 8 MiB must succeed.
  */
 const MIN_FREE_BYTES: number = 16 * 1024 * 1024;
 const TRIAL_BYTES: number = 8 * 1024 * 1024;
@@ -20,7 +20,8 @@ const TRIAL_FILE = 'hearsay-trial';
 const NOT_NEW = { createIfMissing: false } as const;
 
 /**
- * Checks that a folder has space for a new log. If LevelDB fails while switching logs, it rejects all further writes.
+ * Checks that a folder has the space that LevelDB needs to start a new write-ahead log. If LevelDB fails while
+ * switching logs, it rejects all further writes.
  * @throws the system's error
  */
 export async function expectFreeSpace(folder: string): Promise<void> {
@@ -33,15 +34,19 @@ export async function expectFreeSpace(folder: string): Promise<void> {
   );
 }
 
-/** Reopens the database of a directory. */
+/** Closes and reopens the LevelDB of a node's directory after a failed write, so that it accepts writes again. */
 export class Reopener {
   readonly #db: Database;
   readonly #folder: string;
-  /** The content of CURRENT when this node closed the database. It changes whenever a process opens the database. */
+  /**
+   * The content of LevelDB's file CURRENT when this node closed the database. Every opening changes that file, so a
+   * difference reveals that another process has used the database meanwhile.
+   */
   #left = '';
   /**
-   * Set while the lock is released, so that another process may take the folder. Resolves when this node holds the
-   * folder again, and rejects if it cannot. Nothing may be written in between.
+   * Set during a reopening, which releases LevelDB's file lock, so that another process could take the folder. The
+   * promise resolves when this node holds the folder again, and rejects if it cannot. Nothing may be written in
+   * between.
    */
   absence: Promise<void> | undefined;
 
@@ -61,7 +66,7 @@ export class Reopener {
   }
 
   async #run(): Promise<void> {
-    // While the disk is full, the database stays open for reading.
+    // This check comes before the close, so that the database stays open for reading while the disk is full.
     await expectFreeSpace(this.#folder);
     const current = await readFile(join(this.#folder, 'CURRENT'), 'latin1');
     if (this.#db.status === 'open') {
@@ -81,7 +86,7 @@ interface ClassicLevel {
 }
 
 /**
- * Returns a function that starts a new log in a database that the caller opened.
+ * Returns a function that recovers a caller's LevelDB after a failed write, by making it start a new write-ahead log.
  * @param db the root database, not a sublevel
  * @param isOurs whether the node uses the whole database, and so may reopen it
  * @returns `undefined` for databases other than LevelDB, which need no recovery
@@ -93,9 +98,11 @@ export function recoveryOf(db: Database, isOurs: boolean): (() => Promise<void>)
   const { keyEncoding } = VIEW;
   return async () => {
     await expectFreeSpace(level.location);
-    // Any `compactRange` first flushes the memtable, which starts a new log. This range has no keys.
+    // Any `compactRange` first flushes the memtable, which starts a new write-ahead log. The range given here has no
+    // keys, so nothing else is compacted.
     await level.compactRange(LAST_KEY, LAST_KEY, { keyEncoding });
-    // If a flush has failed on a full disk, LevelDB rejects writes until it is reopened. This write detects that.
+    // If a flush has failed on a full disk, LevelDB rejects writes until it is reopened. Deleting an unused key tests
+    // for that state.
     await db.del<Uint8Array>(LAST_KEY, { keyEncoding }).catch(async (error: unknown) => {
       if (!isOurs) throw error;
       await db.close();

@@ -28,7 +28,8 @@ export async function repairDir(dir: string, found: string): Promise<Rescue | un
 }
 
 /**
- * Renames the database with a timestamp, and starts a new one. If that fails, the rename is undone.
+ * Renames a corrupt database with a timestamp, and starts a new one. If the new one fails to open, the rename is
+ * undone.
  * @param start opens the new database
  */
 export async function setAside<T>(
@@ -56,9 +57,10 @@ async function salvage(db: Database): Promise<string[] | undefined> {
   const schema = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
   const number = schema === undefined ? '' : String.fromCharCode(...schema);
   if (!/^[1-9][0-9]*$/.test(number)) return undefined;
-  // Schema 1 has no checksums, and schemas newer than this release may have different ones.
+  // Nothing can be verified: database schema 1 has no checksums, and schemas newer than this release may have different
+  // ones.
   if (Number(number) === 1 || Number(number) > NEWEST_SCHEMA) return [];
-  // Without the checkpoint, the next start replays the whole journal, which restores lost changes.
+  // Deletes the journal's checkpoint, so that the next start replays the whole journal, which restores lost changes.
   await db.del<Uint8Array>(CHECKPOINT_KEY, { keyEncoding: VIEW.keyEncoding });
   return deleteUnsound(db);
 }

@@ -9,12 +9,12 @@ type Unlock = () => void;
 /**
  * Acquires the lock of `dir`.
  * @param wait whether to wait for the lock
- * @param lost called if the lock is lost, so that another tab may hold it
+ * @param lost called if this tab loses the lock, after which another tab may hold it
  * @returns `undefined` if another tab holds the lock
  */
 export async function lockForTab(dir: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
   const name = `hearsay-lock/${dir}`;
-  // Pages over plain http from another machine have no Web Locks.
+  // Web Locks need a secure context, so a page served over plain HTTP from another machine falls back to IndexedDB.
   const unlock = await ('locks' in navigator ? webLock(name, wait) : databaseLock(name, wait, lost));
   if (unlock === undefined || !('document' in globalThis)) return unlock;
   const stopWatching = watchPage(lost);
@@ -51,12 +51,14 @@ const ASK = 'Is this place taken?';
 const TAKEN = 'It is.';
 
 /**
- * IndexedDB deletes a database only once no tab has it open. So the tab that creates the database `name`, and keeps it
- * open, has the lock. A lease would need a timer, and browsers slow down the timers of hidden tabs or stop them.
+ * Takes the lock without Web Locks. IndexedDB deletes a database only once no tab has it open. So the tab that creates
+ * the database `name`, and keeps it open, has the lock. A lease would need a timer, and browsers slow down the timers
+ * of hidden tabs or stop them.
  */
 function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
   return new Promise((resolve, reject) => {
-    // IndexedDB reports `blocked` only to the first waiting request. So the holder also answers on a BroadcastChannel.
+    // IndexedDB reports `blocked` only to the first waiting request. So the tab that holds the lock also tells other
+    // tabs so on a BroadcastChannel.
     const channel = new BroadcastChannel(name);
     let hasGivenUp = false;
     const taken = (): void => {
@@ -86,7 +88,7 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
           return resolve(unlock);
         }
         database.close();
-        // Another tab created the database first.
+        // Another tab created the lock's database first, and so holds the lock. This tab queues for it again.
         if (!hasGivenUp) remove();
       };
     };
@@ -103,8 +105,8 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
 }
 
 /**
- * Holds the lock's database open. Browsers may close the databases of background pages, so it is reopened unless
- * another tab has deleted it meanwhile.
+ * Keeps the lock by holding its IndexedDB database open. Browsers may close the databases of background pages, so the
+ * database is reopened unless another tab has deleted it meanwhile.
  * @param mark the name of an object store that distinguishes this tab's database from another tab's
  */
 function keepOpen(database: IDBDatabase, mark: string, lost: () => void): () => void {

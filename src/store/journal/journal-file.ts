@@ -24,12 +24,17 @@ import type { Journal, SegmentPlan, Rewritten, Written } from './journal.ts';
 import { gapMarkerOf, encodeRecord, readRecords } from './record.ts';
 import type { JournalRecord, JournalVisitor } from './record.ts';
 
-/** Larger records are written and read on the thread pool, so that a slow disk does not block the event loop. */
+/**
+ * Records larger than this are written and read on the thread pool, so that a slow disk does not block the event loop.
+ */
 const SYNC_BYTES: number = 1024 * 1024;
 /** The prefix of a segment's file name. The position of its first record follows. */
 export const JOURNAL_PREFIX = 'journal-';
 const JOURNAL_NAME: RegExp = /^journal-(0|[1-9][0-9]*)$/;
-/** The redo log of a rewrite: one record, whose operations put records at their positions. */
+/**
+ * The file name of the redo log that makes `rewrite` atomic. The file holds one record, whose `put` operations map
+ * journal positions to their replacement records.
+ */
 const REDO_FILE = 'redo';
 const MODE = 0o600;
 
@@ -54,7 +59,8 @@ export class JournalFile implements Journal {
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
    * @param secret masks the record headers, see record.ts
-   * @param folder its `absence` is set while another process may take the directory, see database/reopen.ts
+   * @param folder its `absence` is a promise while LevelDB's lock on the directory is released, and writes wait for it.
+   *   See database/reopen.ts
    */
   constructor(
     dir: string,
@@ -84,7 +90,7 @@ export class JournalFile implements Journal {
   }
 
   async open(end: number, reader: (position: number) => JournalVisitor, needed = 0): Promise<number> {
-    // Programs that sync folders leave copies such as "journal-0 2".
+    // Only exact segment names count, since file-sync programs leave copies such as "journal-0 2".
     const names = await readdir(this.#dir);
     const numbers = names.map((name) => Number(JOURNAL_NAME.exec(name)?.[1]));
     const starts = numbers.filter((start) => !Number.isNaN(start)).sort((a, b) => a - b);
@@ -103,7 +109,7 @@ export class JournalFile implements Journal {
         writeSync(fd, gapMarkerOf(gap, this.#secret), 0, undefined, first + gap.at);
         damaged += gap.length;
       }
-      // A crash leaves a torn record at the end of the newest segment. In any other segment, it is corruption.
+      // A crash leaves a torn record at the end of the newest segment. In any other segment, a torn end is corruption.
       if (i < starts.length - 1) damaged += bytes.length - read;
       ftruncateSync(fd, first + read);
       this.#end = start + first + read;
@@ -117,7 +123,8 @@ export class JournalFile implements Journal {
   async scan(reader: (position: number) => JournalVisitor): Promise<void> {
     for (const { name, from } of [...this.#files]) {
       const bytes = await readFile(name).catch((error: NodeJS.ErrnoException) => {
-        // The file may have been dropped meanwhile. Any other failure must not look like a log without rumors.
+        // The segment may have been deleted during the scan. Any other read error is thrown, so that it is not mistaken
+        // for a segment without rumors.
         if (error.code !== 'ENOENT') throw error;
         return new Uint8Array(0);
       });
@@ -166,11 +173,11 @@ export class JournalFile implements Journal {
     read(file.fd, bytes, 0, length, at, (error, count) => done(error === null && count === length ? bytes : undefined));
   }
 
-  /** A write in place can tear, so the records go to a redo log first. */
+  /** Overwrites records in place. A power cut can tear such a write, so the new records go to a redo log first. */
   async rewrite(records: readonly Rewritten[]): Promise<void> {
     await this.#folder.absence;
     const starts = (): readonly number[] => this.#files.map(({ from }) => from);
-    // A rewrite that failed may have left a torn record.
+    // An earlier rewrite that failed may have left a torn record, so its redo log is applied first.
     if (existsSync(join(this.#dir, REDO_FILE))) await this.#redo(starts());
     if (records.length === 0) return;
     const operations = records.map(
@@ -195,7 +202,8 @@ export class JournalFile implements Journal {
     const records: Rewritten[] = [];
     readRecords(await readFile(name), this.#secret, (at) => ({
       operation: (one) => {
-        // In a torn redo log, the scan would find the records nested in its values. Only the outer record is at 0.
+        // Only the redo log's outer record, at offset 0, counts. If that record is torn, `readRecords` resynchronises
+        // and finds the replacement records nested in it, which must not be applied.
         if (at === 0 && one.type === 'put') records.push({ position: journalPosition(one.key), record: one.value });
       },
       rumors: () => undefined,
@@ -211,7 +219,7 @@ export class JournalFile implements Journal {
     const count = this.#files.findLastIndex(({ from }) => from <= position);
     for (const { name, fd } of this.#files.splice(0, Math.max(0, count))) {
       rmSync(name, { force: true });
-      // Closes on the thread pool, after the reads that are queued there.
+      // Closes the segment's file on the thread pool, after the reads that are queued there.
       close(fd, () => undefined);
     }
   }
@@ -265,7 +273,7 @@ async function overwrite(name: string, start: number, records: readonly Rewritte
 
 function writeNow(fd: number, pieces: readonly Uint8Array[], position: number, length: number): Error | null {
   try {
-    // Most records are one piece, for which Node checks and allocates less.
+    // Most records are a single buffer, for which `writeSync` checks and allocates less than `writevSync`.
     const written =
       pieces.length === 1 ? writeSync(fd, pieces[0]!, 0, length, position) : writevSync(fd, pieces, position);
     return shortfall(written, length);
@@ -279,8 +287,9 @@ function shortfall(written: number, length: number): Error | null {
 }
 
 /**
- * Reads the bytes from `first` to `size`. After a clean shutdown the database has applied nearly all of a file of many
- * MiB, so this tail is short. @returns `undefined` if it is too long for a synchronous read, or the read fails
+ * Reads a segment's tail, from offset `first` to `size`, so that a start need not read the whole file of many MiB.
+ * After a clean shutdown the database has applied nearly all records, so the tail is short.
+ * @returns `undefined` if the tail is too long for a synchronous read, or the read fails
  */
 function shortTail(fd: number, first: number, size: number): Uint8Array | undefined {
   if (size - first > SYNC_BYTES) return undefined;
@@ -297,18 +306,18 @@ function readNow(fd: number, into: Uint8Array, position: number): boolean {
 }
 
 /**
- * Truncates a failed write. A record whose sync failed may be complete, but must not be replayed after a restart, since
- * its changes were reported as lost.
+ * Truncates a segment to remove a record whose write failed. A record whose sync failed may be complete, but must not
+ * be replayed after a restart, since its changes were reported as lost.
  */
 function cutOff(fd: number, length: number): void {
   try {
     ftruncateSync(fd, length);
   } catch {
-    // The next record overwrites the failed one.
+    // If the truncation fails too, the next record overwrites the failed one.
   }
 }
 
-/** Windows and some file systems cannot open or sync a directory. */
+/** The error codes that are ignored, because Windows and some file systems cannot open or sync a directory. */
 const CANNOT_SYNC = /^(EACCES|EBADF|EINVAL|EISDIR|ENOSYS|ENOTSUP|EPERM)$/;
 
 /**

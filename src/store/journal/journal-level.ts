@@ -20,7 +20,7 @@ export class JournalLevel implements Journal {
   readonly #secret: number;
   readonly #recover: Recover;
   readonly #space: DiskSpace;
-  /** The start positions of the segments, oldest first. */
+  /** The start positions of the journal's segments, oldest first. A segment is a key range that is deleted at once. */
   readonly #segments: number[] = [];
   #end = 0;
   #dropping: Promise<void> | undefined;
@@ -113,7 +113,10 @@ export class JournalLevel implements Journal {
     return this.#writeSafely(records.filter(({ position }) => position >= this.#segments[0]!));
   }
 
-  /** Writes records, with one retry after recovery. Batches are atomic, so a failed one can be repeated. */
+  /**
+   * Writes records, and after a failure recovers the database and retries once. A database batch is atomic, so a failed
+   * one can be repeated.
+   */
   async #writeSafely(records: readonly Rewritten[]): Promise<void> {
     // Databases that do not know `sync` ignore it.
     const options = { ...VIEW, sync: this.#isSynced };
@@ -144,7 +147,7 @@ export class JournalLevel implements Journal {
     if (count <= 0) return;
     this.#segments.splice(0, count);
     const range = { gte: JOURNAL_RANGE.gte, lt: journalKey(this.#segments[0]!), keyEncoding: VIEW.keyEncoding };
-    // A failed delete is harmless: the next one covers the same range.
+    // A failed delete is harmless: each delete starts at the journal's first key, so the next one covers this range.
     this.#dropping = this.#db.clear(range).then(
       () => this.#space.reclaim(range.lt),
       () => undefined,

@@ -5,7 +5,10 @@
  */
 import type { JournalRecord, JournalVisitor } from './record.ts';
 
-/** The callback of a write. @param rumorsAt the positions of the record's rumors, in order; empty after an error */
+/**
+ * The callback of a write.
+ * @param rumorsAt the journal position of each item of the record's `rumors`, in order; empty after an error
+ */
 export type Written = (error: Error | undefined, rumorsAt: readonly number[]) => void;
 
 /** A replacement for the record at `position`, of the same length. */
@@ -23,7 +26,7 @@ export interface Journal {
    * @returns the number of corrupt bytes that were skipped
    */
   open(end: number, reader: (position: number) => JournalVisitor, needed?: number): Promise<number>;
-  /** Reads all records again. */
+  /** Reads all records of the open journal, oldest first, without changing anything. */
   scan(reader: (position: number) => JournalVisitor): Promise<void>;
   /** The position of the next record. */
   readonly end: number;
@@ -31,9 +34,15 @@ export interface Journal {
   write(record: JournalRecord, done: Written): void;
   /** Reads bytes of a record. `done` gets `undefined` if their segment was dropped. */
   read(position: number, length: number, done: (bytes: Uint8Array | undefined) => void): void;
-  /** Replaces records, except dropped ones. Each replacement is atomic, even on a power cut. Calls must not overlap. */
+  /**
+   * Overwrites records in place, to erase deleted values, and skips those whose segment was dropped. Each replacement
+   * is atomic, even on a power cut. Calls must not overlap.
+   */
   rewrite(records: readonly Rewritten[]): Promise<void>;
-  /** Set when the journal exceeds its size: the position before which all segments can be dropped. */
+  /**
+   * Set while the journal has more segments than its size limit needs: the position at which the surplus, oldest
+   * segments end.
+   */
   readonly excessEnd: number | undefined;
   /** The end of the oldest segment, unless it is the only one. */
   readonly oldestEnd: number | undefined;
@@ -45,11 +54,14 @@ export interface Journal {
 /** The division of a journal into segments of equal size. The oldest segment is dropped as a whole. */
 export interface SegmentPlan {
   readonly bytes: number;
-  /** The usual number of segments. One more exists until nothing in the oldest is needed. */
+  /** The number of segments that the journal retains. A surplus segment stays until nothing in it is needed. */
   readonly usual: number;
 }
 
-/** A segment is read in one call, which Node limits to 2 GiB. Our choice: much less, to save RAM. */
+/**
+ * The upper bound on a segment's target size. A segment is read with one `readFile`, which Node limits to 2 GiB. Our
+ * choice: much less, to save RAM.
+ */
 const MAX_SEGMENT_BYTES: number = 256 * 1024 * 1024;
 
 /** @param keptBytes the minimum size of the newest records that the journal retains */

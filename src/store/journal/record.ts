@@ -14,7 +14,8 @@ import { Slab } from '../../base/util/slab.ts';
 import { writeUint32 } from '../database/key-layout.ts';
 import type { Operation } from '../database/database.ts';
 
-// The kinds of entries. Readers skip unknown kinds, and a purge leaves entries of kind 0.
+// The kinds of entries in a journal record. Readers skip unknown kinds, such as kind 0, which marks an entry that
+// purge/scrub-journal.ts has erased.
 
 /** Sets a key of the database. */
 const PUT = 1;
@@ -29,17 +30,20 @@ export const HEAD_BYTES = 12;
 const GAP_MARKER_BYTES = 8;
 export const ENTRY_BYTES = 8;
 const NOTHING = new Uint8Array(0);
-/** A value up to this size is copied, which is faster than a checksum call and an I/O vector of its own. */
+/**
+ * A value up to this size is copied into the record's buffer. That is faster than leaving it in its own buffer, which
+ * needs its own CRC call and its own item in `writev`.
+ */
 const MAX_COPIED_BYTES = 1024;
 
-/** Holds the copied bytes of records until they are written. */
+/** The allocator for the headers and small values of records, which live only until the record is written. */
 const slab = new Slab();
 
 export interface JournalRecord {
   readonly operations: readonly Operation[];
   /** Packed id records (seen/id-record.ts). */
   readonly ids: Uint8Array;
-  /** Additions to the agents' rumor logs. The parts of each addition are written contiguously. */
+  /** Additions to the agents' rumor logs. The buffers in the `parts` of one addition are written contiguously. */
   readonly rumors: readonly { readonly agent: string; readonly parts: readonly Uint8Array[] }[];
 }
 
@@ -104,7 +108,7 @@ class RecordWriter {
   length: number = HEAD_BYTES;
   readonly #copied: Uint8Array;
   readonly #pieces: Uint8Array[] = [];
-  /** The range from `#from` to `#at` holds the copied bytes that are not yet in a piece. */
+  /** The bytes of `#copied` from `#from` to `#at` are written, but not yet appended to `#pieces`. */
   #from = 0;
   #at = HEAD_BYTES;
 
@@ -192,7 +196,10 @@ export function readRecords(
   return { end, gaps };
 }
 
-/** Encodes a marker that makes later scans skip a gap without reporting it. Write it over the gap's first bytes. */
+/**
+ * Encodes a marker that makes later scans skip a range of corrupt bytes without reporting it again. Write the marker
+ * over the first bytes of that range.
+ */
 export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
   const cover = new Uint8Array(GAP_MARKER_BYTES);
   writeUint32(cover, 0, length);
@@ -202,10 +209,10 @@ export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
 
 /** Receives the entries of one record. The bytes are views, not copies. */
 export interface JournalVisitor {
-  /** Optional, as is `ids`: entries without a handler are skipped at no cost. */
+  /** Receives a put or a delete. This handler and `ids` are optional: entries without one are skipped at no cost. */
   operation?(operation: Operation): void;
   ids?(records: Uint8Array): void;
-  /** @param offset the offset of `part` in the record */
+  /** Receives an addition to an agent's rumor log. @param offset the offset of `part` in the record */
   rumors(agent: string, part: Uint8Array, offset: number): void;
 }
 

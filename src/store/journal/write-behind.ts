@@ -11,7 +11,10 @@ import { GrowableBuffer } from '../seen-log/growable-buffer.ts';
 import type { Sequence } from '../seen-log/sequence.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
-/** The flush interval, and so the span that a restart replays. Our choice: a quiet node batches several messages. */
+/**
+ * The flush interval, and so the span that a restart replays. Our choice: long enough that even a quiet node writes
+ * several messages at once.
+ */
 const DELAY_MS = 5_000;
 /** The delay before retrying a database that rejected a write (our choice). */
 const RETRY_MS = 1_000;
@@ -19,9 +22,12 @@ const RETRY_MS = 1_000;
 const MAX_WAITING_BYTES: number = 4 * 1024 * 1024;
 /** How far the checkpoint may lag behind the journal while the database fails, before commits fail too (our choice). */
 const MAX_STUCK_BYTES: number = 64 * 1024 * 1024;
-/** The key of the checkpoint: the database has all changes before this position of the journal. */
+/** The database key of the checkpoint: the database has all changes before this position of the journal. */
 export const CHECKPOINT_KEY: Uint8Array = valueKey('~journal');
-/** The key of the journal position before which there are no rumors, so that a start need not scan that far back. */
+/**
+ * The database key of the journal position before which there are no rumors, so that a start need not scan that far
+ * back.
+ */
 export const RUMORS_KEY: Uint8Array = valueKey('~rumors');
 
 export interface WriteBehindPort {
@@ -30,21 +36,21 @@ export interface WriteBehindPort {
   readonly isSynced: boolean;
   readonly sequence: Sequence;
   readonly recover: Recover;
-  /** The position of the first record with rumors, or `Infinity`. */
+  /** The journal position of the first record that holds rumors, or `Infinity`. */
   rumorsFrom(): number;
   /** Reports that the database rejects writes. Called again only after a write has succeeded. */
   refused(error: unknown): void;
-  /** Reports a successful flush. @param count the number of id records that it wrote */
+  /** Reports a successful flush. @param count the number of seen-set records that the flush wrote */
   wroteIds(count: number): void;
 }
 
 export class WriteBehind {
   readonly #port: WriteBehindPort;
-  /** The last pending change of each key. */
+  /** The last change of each database key that is in the journal, but not yet in the database. */
   #operations = new Map<string, Operation>();
   readonly #ids = new GrowableBuffer();
   #bytes = 0;
-  /** The journal position up to which changes have been added. */
+  /** The journal position up to which this buffer has received the changes. */
   #end: number;
   /** The database has all changes before this position of the journal. */
   #checkpoint: number;
@@ -64,12 +70,12 @@ export class WriteBehind {
     return this.#hasFailed && this.#end - this.#checkpoint > MAX_STUCK_BYTES;
   }
 
-  /** Whether the database must be recovered before its next write. */
+  /** Whether a write has failed, so that the database must be recovered (see `Recover`) before the next one. */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
 
-  /** Adds the changes of one record. @param end the journal position at which the record ends */
+  /** Buffers the changes of one journal record. @param end the journal position at which the record ends */
   add(operations: readonly Operation[], ids: Uint8Array, end: number): void {
     for (const operation of operations) {
       this.#operations.set(nameOf(operation.key), operation);
@@ -92,7 +98,7 @@ export class WriteBehind {
     );
   }
 
-  /** Writes an entry at once, bypassing the journal. Rejects if the database does. */
+  /** Writes one entry to the database at once, bypassing the journal. Rejects if that write fails. */
   writeNow(operation: Operation): Promise<void> {
     const { db, recover, isSynced } = this.#port;
     return this.#exclusively(async () => {
@@ -113,7 +119,7 @@ export class WriteBehind {
 
   /**
    * Flushes so that everything in the database survives a power cut. Call it before the journal drops a segment.
-   * @returns the checkpoint
+   * @returns the checkpoint: the journal position before which the database has all changes
    */
   async sync(): Promise<number> {
     // A failing database is retried by the timer, once a second, and not each time that a segment could be dropped.
@@ -135,7 +141,9 @@ export class WriteBehind {
     clearTimeout(this.#timer);
   }
 
-  /** Call it when another write to the database has failed, so that the next write recovers the database first. */
+  /**
+   * Call it when a database write outside this class has failed, so that the next write recovers the database first.
+   */
   failed(): void {
     this.#hasFailed = true;
   }
@@ -205,7 +213,8 @@ export class WriteBehind {
 
 /** Converts a binary key to a string, for use in a `Map`. */
 export function nameOf(key: Uint8Array): string {
-  // V8 keeps an array of up to 64 bytes on its heap, and would have to move it to make its `buffer`.
+  // A short key avoids `key.buffer`: V8 keeps a typed array of up to 64 bytes on its heap, and reading `buffer` makes
+  // V8 move it off the heap, which is slow.
   if (key.length <= 64) return String.fromCharCode.apply(undefined, key as unknown as number[]);
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }

@@ -1,6 +1,7 @@
 /**
- * Forces LevelDB to compact the superseded values of agents out of its log and its tables. Its manifest and its file
- * LOG contain keys, but no values. Other databases offer no such control.
+ * Forces LevelDB to compact the superseded values of agents out of its write-ahead log and its tables, so that erased
+ * data leave the disk. Its manifest and its file LOG contain keys, but no values. Other databases offer no such
+ * control.
  */
 import { double, put, VIEW } from '../database/database.ts';
 import type { Database, Operation } from '../database/database.ts';
@@ -15,7 +16,10 @@ export interface AgentCompactionPort {
   readonly ids: SeenLog;
 }
 
-/** Compacts the agents' key ranges. Call it once the database has the new values. @throws if stale ones may remain */
+/**
+ * Compacts the agents' key ranges. Call it once the database has the values that replace the erased ones.
+ * @throws if erased values may remain in LevelDB's files
+ */
 export async function compactAgents(port: AgentCompactionPort, agents: readonly string[]): Promise<void> {
   const { db } = port;
   const level = compactable(db);
@@ -25,29 +29,34 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
     const range = [agentKey(agent, 0), agentEnd(agent), KEYS] as const;
     await level.compactRange(...range);
     // A table flushed from the memtable has every version of a key, and LevelDB rewrites a bottom-level table only to
-    // merge another into it. So this write creates a table that spans the agent's keys.
+    // merge another into it. So rewriting the agent's first and last key creates a table that spans all its keys, and
+    // forces that merge.
     await write(port, () => boundsOf(db, agent));
     await level.compactRange(...range);
   }
-  // A database that the caller opened holds the journal, too.
+  // A database that the caller opened also holds the journal, whose overwritten records must be compacted away too.
   await level.compactRange(JOURNAL_RANGE.gte, JOURNAL_RANGE.lt, KEYS);
   await awaitIterators(port);
-  // Tables that a reader pinned during their compaction are deleted by the next compaction.
+  // Tables that a reader pinned during their compaction are deleted only by the next compaction, so an empty range is
+  // compacted to trigger that.
   await port.behind.read(() => level.compactRange(LAST_KEY, LAST_KEY, KEYS));
-  // `compactRange` reports no failure, but the next write does.
+  // `compactRange` reports no failure, but the next write does. So an unused key is deleted as a test.
   await write(port, () => Promise.resolve([{ type: 'del', key: LAST_KEY }]));
 }
 
 /**
  * Throws if the seen-log is being read, since an iterator pins the tables and values of its snapshot. Iterators over
- * agents need no check: they are serialised with the purge's writes.
+ * the state of agents need no check: they are serialised with the purge's writes.
  */
 async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
   await ids.idle();
   if (ids.readers > 0) throw new Error('the ids are being read');
 }
 
-/** The operations that rewrite an agent's first and last key with their current values. An absent `handed` means 0. */
+/**
+ * The operations that rewrite an agent's first and last key with their current values. If the last key, `handed`, is
+ * absent, it is written as 0, which means the same.
+ */
 async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
   const [first, last] = [agentKey(agent, AgentPart.ran), agentKey(agent, AgentPart.handed)];
   const [ran, handed] = await db.getMany<Uint8Array, Uint8Array>([first, last], VIEW);
@@ -58,7 +67,10 @@ async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
   ];
 }
 
-/** Writes under the write-behind's mutex. After a failure, LevelDB needs a new log before any other write. */
+/**
+ * Writes to the database under the mutex of the write-behind buffer. A failure is reported to that buffer, since
+ * LevelDB must then start a new write-ahead log before any other write.
+ */
 function write({ db, behind }: AgentCompactionPort, operations: () => Promise<Operation[]>): Promise<void> {
   return behind.read(async () => {
     if (behind.hasFailed) throw new Error('the database takes nothing');

@@ -10,7 +10,10 @@ import type { AgentCompactionPort } from './compact-agents.ts';
 import { scrubJournal } from './scrub-journal.ts';
 import type { ScrubPort } from './scrub-journal.ts';
 
-/** Erasures within this time share one purge, in ms. Our choice. */
+/**
+ * The delay from a request for erasure to the purge of the files, so that several requests share one purge (our
+ * choice).
+ */
 export const PURGE_DELAY_MS = 10_000;
 /**
  * The rate limit of purges, which read the journal and rewrite an agent's tables: this many in a row, then one per
@@ -20,9 +23,12 @@ const PURGE_BURST = 10;
 export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
 
 export interface PurgerPort extends ScrubPort, AgentCompactionPort {
-  /** The agents that wait for a purge. Each erasure sets a new stamp, which reveals an erasure during a purge. */
+  /**
+   * The agents whose deleted values still have to be removed from the files. Each request for erasure maps its agent to
+   * a new object, so that a running purge notices the request, and leaves the agent listed.
+   */
   readonly unpurged: Map<string, object>;
-  /** Writes the names in `unpurged` with the next batch. */
+  /** Saves the agent names in `unpurged` with the next group commit, so that a restart resumes their purge. */
   saveUnpurged(): void;
   flush(): Promise<void>;
   now(): number;
@@ -41,13 +47,13 @@ export class Purger {
     this.#budget = new TokenBucket(1000 / PURGE_INTERVAL_MS, PURGE_BURST - 1, port.now());
   }
 
-  /** Schedules a purge. Call it after each change of `unpurged`. */
+  /** Schedules a purge of deleted values from the files. Call it after each change of `unpurged`. */
   wake(): void {
     if (this.#isClosed || this.#timer !== undefined || this.#port.unpurged.size === 0) return;
     this.#timer = unref(setTimeout(() => void (this.#running = this.#run()), PURGE_DELAY_MS));
   }
 
-  /** Runs a final purge at once, regardless of the rate limit. */
+  /** Stops scheduling, and purges the pending deleted values from the files at once, regardless of the rate limit. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
@@ -76,7 +82,8 @@ export class Purger {
       await scrubJournal(port, [...due.keys()], end);
       await compactAgents(port, [...due.keys()]);
     } catch {
-      // The agents stay in `unpurged`, so the next purge retries. Other writes report a failing disk.
+      // The agents stay in `unpurged`, so the next purge retries. The error needs no report here, since ordinary
+      // commits report a failing disk.
       return;
     }
     for (const [agent, stamp] of due) if (port.unpurged.get(agent) === stamp) port.unpurged.delete(agent);

@@ -10,18 +10,21 @@ import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record.ts';
 import { nameOf } from '../journal/write-behind.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 
-/** The size of one rewrite batch. Our choice: as much as the write-behind buffer holds. */
+/**
+ * Scrubbed records are written back whenever this many bytes of them have accumulated. Our choice: as much as the
+ * write-behind buffer holds.
+ */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;
 
 export interface ScrubPort {
   readonly journal: Journal;
   readonly behind: WriteBehind;
-  /** Masks the record headers. See journal/record.ts. */
+  /** The secret number that masks the headers of journal records. See journal/record.ts. */
   readonly secret: number;
 }
 
 /**
- * Zeroes the agents' superseded values.
+ * Zeroes in the journal each value of these agents that a later record overwrites or deletes.
  * @param end the database has all changes before this position
  * @throws errors of the disk
  */
@@ -30,11 +33,11 @@ export async function scrubJournal(port: ScrubPort, agents: readonly string[], e
   let records: Rewritten[] = [];
   let bytes = 0;
   const rewrite = async (): Promise<void> => {
-    // Serialised with the database's writes, after which the journal may drop segments.
+    // The rewrite holds the mutex of the write-behind buffer, because after a flush the journal may drop segments.
     await behind.read(() => journal.rewrite(records));
     [records, bytes] = [[], 0];
   };
-  // Oldest first, so that after a crash no value outlives a newer value of its key.
+  // Records are scrubbed oldest first, so that after a crash no value outlives a newer value of its key.
   for (const [position, keys] of await findSuperseded(journal, agents, end)) {
     const record = await readRecordAt(journal, position);
     blank(record, keys, secret);
@@ -76,7 +79,10 @@ async function readRecordAt(journal: Journal, position: number): Promise<Uint8Ar
   return read(new DataView(head.buffer, head.byteOffset).getUint32(0));
 }
 
-/** Turns the entries of these keys into zeros of kind 0, which every release skips. */
+/**
+ * Zeroes the `put` entries of the database keys `keys` in a journal record, and updates its checksum. The entries get
+ * kind 0, which every release skips when it reads the journal.
+ */
 function blank(record: Uint8Array, keys: ReadonlySet<string>, secret: number): void {
   const { end } = readRecords(record, secret, () => ({
     operation: (operation) => {

@@ -1,6 +1,6 @@
 /**
- * Compaction of the seen-log: deletes expired and evicted ids, and merges the records of each id. Work is deferred
- * until its gain is worthwhile.
+ * Compaction of the seen-log, which is the seen-set on disk: deletes expired and evicted ids, and merges the records of
+ * each id. Work is deferred until its gain is worthwhile.
  */
 import { unref } from '#platform';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -16,35 +16,45 @@ import type { Sequence } from './sequence.ts';
 
 const loadMerging = /* @__PURE__ */ lazily(() => import('./merging.ts'));
 
-/** The interval of expiry. Our choice: frequent enough for buckets of six hours. */
+/** How often expired rumor ids are deleted. Our choice: often enough, since ids expire in six-hour buckets. */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
 /**
- * The fraction by which the log may exceed `maxSeen` before truncation. Our choice: 1.6 % more disk, and few deletes.
+ * The fraction by which the seen-log may exceed `maxSeen` before truncation. Our choice: 1.6 % more disk, and few
+ * deletes.
  */
 const SLACK = 1 / 64;
 /**
- * The number of new id records that triggers a merge. Our choice: slightly more than a full batch. Merging 800,000 at
- * once took 200 MiB of RAM on five nodes, and 20 MiB stayed.
+ * The number of new id records that triggers a merge of the seen-log's small batches. Our choice: slightly more than a
+ * full batch of 256 KiB. Merging 800,000 at once took 200 MiB of RAM on five nodes, and 20 MiB stayed.
  */
 const MERGE_EVERY = 8_192;
-/** A batch of this many records needs no merge. Our choice: two smaller batches make at most a full one. */
+/**
+ * A batch of the seen-log with at least this many id records is not worth merging. Our choice: two smaller batches make
+ * at most a full one.
+ */
 const LARGE_BATCH: number = MERGE_EVERY / 2;
-/** The most records per id of `maxSeen` before the whole log is merged. Our choice: twice the two that an id needs. */
+/**
+ * The whole seen-log is merged once it has more than this many records for each of the `maxSeen` ids. Our choice: twice
+ * the two records that an id usually needs.
+ */
 const MAX_RECORDS_PER_ID = 4;
-/** The key of the node-wide value that holds the {@link CompactionState}, as two u32. */
+/** The key under which the node saves the {@link CompactionState}, as two u32. */
 const STATE_KEY = '~store';
 const STATE_BYTES = 8;
 
 /** The state that compaction saves every hour and at closing, for the next start. */
 export interface CompactionState {
-  /** The expiry clock, in buckets. Ids expire relative to it, not to the wall clock. */
+  /**
+   * The time by which rumor ids expire, in six-hour buckets since 1970. It follows the wall clock at a limited rate, so
+   * that a clock jump does not empty the seen-set.
+   */
   readonly expiryBucket: number;
   /** The size of the seen-set, so that the next start can preallocate it. */
   readonly ids: number;
 }
 
 /**
- * Reads the saved state.
+ * Reads the {@link CompactionState} that the previous run saved.
  * @returns `undefined` for a new database
  * @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database
  */
@@ -62,25 +72,26 @@ export interface SeenLogCompactionPort {
   readonly sequence: Sequence;
   readonly limits: NodeLimits;
   readonly now: () => number;
-  /** Sets a node-wide value. */
+  /** Saves a value of the node itself, not of an agent, with the next group commit. */
   put(key: string, value: Uint8Array): void;
 }
 
 export class Compaction {
   readonly #port: SeenLogCompactionPort;
   /**
-   * The expiry clock. The wall clock may be wrong by a day and be corrected later, but expired ids do not come back. So
-   * this clock advances by at most one bucket an hour, and one at each start. It never goes back.
+   * The time by which rumor ids expire, in six-hour buckets since 1970. The wall clock may be wrong by a day and be
+   * corrected later, but expired ids do not come back. So this time advances by at most one bucket an hour, and one at
+   * each start. It never goes back.
    */
   #expiryBucket: number;
   readonly #truncationPoints: TruncationPoints;
-  /** The position before which the log can be deleted. */
+  /** The position before which the seen-log can be deleted. */
   #idsFrom = LOG_START;
-  /** The position up to which the log is merged. */
+  /** The position up to which the small batches of the seen-log have been merged. */
   #mergedTo = LOG_START;
-  /** The number of records in the log. */
+  /** The number of id records in the seen-log. */
   #records = 0;
-  /** The number of records written since the last merge. */
+  /** The number of id records written to the seen-log since the last merge. */
   #unmerged = 0;
   #merging = false;
   #expiry: ReturnType<typeof setTimeout> | undefined;
@@ -91,14 +102,14 @@ export class Compaction {
     this.#truncationPoints = new TruncationPoints(Math.ceil(port.limits.maxSeen * SLACK));
   }
 
-  /** Counts id records that were read or written. */
+  /** Counts id records that were loaded from the seen-log or appended to it, to decide when to merge and truncate. */
   added(records: number): void {
     this.#records += records;
     this.#unmerged += records;
     this.#truncationPoints.note(this.#port.seen.added, this.#port.sequence.next);
   }
 
-  /** Expires entries now and every hour, until {@link stop}. Call it once the log has been loaded. */
+  /** Expires old rumor ids now and every hour, until {@link stop}. Call it once the seen-log has been loaded. */
   start(): void {
     this.#unmerged = 0;
     this.#expire();
@@ -117,11 +128,14 @@ export class Compaction {
     this.#port.put(STATE_KEY, state);
   }
 
-  /** Truncates and merges as needed. Call it once a batch is on disk. @param records the batch's id records */
+  /**
+   * Truncates and merges the seen-log as needed. Call it after each flush of the write-behind buffer.
+   * @param records the number of id records that the flush appended
+   */
   committed(records: number): void {
     this.added(records);
     this.#truncate();
-    // A large batch needs no merge, unless smaller batches are waiting for one.
+    // A large batch of ids counts as merged already, unless smaller batches before it are waiting for a merge.
     if (records === this.#unmerged && records >= LARGE_BATCH && !this.#isLong && !this.#merging) {
       this.#unmerged = 0;
       this.#mergedTo = this.#port.sequence.next;
@@ -157,7 +171,7 @@ export class Compaction {
     return this.#records > MAX_RECORDS_PER_ID * this.#port.limits.maxSeen;
   }
 
-  /** Merges the new batches, or the whole log if it is too long. */
+  /** Merges the batches of ids written since the last merge, or the whole seen-log if it has too many records. */
   #merge(before: LogPosition): void {
     const from = this.#isLong ? LOG_START : this.#mergedTo;
     if (this.#merging || !isBefore(from, before)) return;
@@ -166,7 +180,7 @@ export class Compaction {
     // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      // If the chunk fails to load, the log stays unchanged until the next merge.
+      // If the lazy import of merging.ts fails, the seen-log stays unchanged until the next merge.
       const code = await loadMerging().catch(() => undefined);
       if (code === undefined) return;
       this.#records -= await code.mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>

@@ -3,14 +3,17 @@ import { CHECKSUM_BYTES } from '../database/checksum.ts';
 
 /** The initial capacity, which doubles as needed. Our choice: enough for a few dozen ids. */
 const FIRST_BYTES = 2 * 1024;
-/** Larger arrays are neither reused nor preallocated. Our choice: one and a half full batches. */
+/**
+ * The largest backing array that is reused or preallocated. Our choice: one and a half times a full batch of the
+ * seen-log, which has 256 KiB.
+ */
 const MAX_REUSED_BYTES: number = 384 * 1024;
 const NONE = new Uint8Array(0);
 
 export class GrowableBuffer {
   #bytes: Uint8Array = NONE;
   #length = 0;
-  /** The capacity of the next array, based on the size of the last `take`. */
+  /** The initial capacity of the next backing array, predicted from the size of the last `take`. */
   #first = FIRST_BYTES;
 
   /** How many bytes were appended. */
@@ -32,8 +35,8 @@ export class GrowableBuffer {
   }
 
   /**
-   * Returns the appended bytes, followed by space for a checksum, and empties the buffer. An array that is at least
-   * half full is not copied, since batches may have megabytes. Emptier arrays are copied: an in-memory database would
+   * Returns the appended bytes, followed by space for a checksum, and empties the buffer. A backing array that is at
+   * least half full is not copied, since it may have megabytes. An emptier one is copied: an in-memory database would
    * retain the whole array, which is 60 times as large as a batch of one id.
    */
   take(): Uint8Array {

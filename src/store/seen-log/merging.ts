@@ -2,7 +2,8 @@
  * Merges small batches of the seen-log into full ones, with one record for each id that is still in the seen-set. A
  * million batches of one id would take seconds to load.
  *
- * A merged batch takes the key of the last of its inputs, so truncation points stay valid.
+ * A merged batch takes the key of the last of its inputs, so the positions that truncation-points.ts has noted stay
+ * valid.
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/database.ts';
@@ -14,12 +15,15 @@ import { IdRing, MAX_IDS } from '../seen/id-ring.ts';
 import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';
 
-/** The size of a full batch. Our choice: a million ids are then 140 batches. */
+/**
+ * The size up to which small batches of ids are merged into one database value. Our choice: a million ids are then 140
+ * batches.
+ */
 const FULL_BYTES: number = 256 * 1024;
 /** The bytes that are read and processed in one event-loop turn. Our choice: a few ms of work. */
 const READ_BYTES: number = 256 * 1024;
 
-/** A run of adjacent batches that are merged into one. */
+/** A run of adjacent batches of the seen-log that are merged into one. */
 interface Run {
   readonly bucket: number;
   readonly keys: Uint8Array[];
@@ -30,9 +34,9 @@ interface Run {
 }
 
 /**
- * Merges the batches from `from` up to, but excluding, `before`.
+ * Merges the batches of the seen-log from `from` up to, but excluding, `before`.
  * @param remembers whether the id of the record at offset `at` is still in the seen-set
- * @returns the number of records by which the log has shrunk
+ * @returns the number of records by which the seen-log has shrunk
  */
 export async function mergeIds(
   db: Database,

@@ -8,15 +8,21 @@ import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/k
 import type { LogPosition } from '../database/key-layout.ts';
 import type { DiskSpace } from '../database/disk-space.ts';
 
-/** The read-ahead of a scan, in bytes. Our choice: a few full batches. */
+/** The read-ahead of a scan, in bytes. Our choice: a few full batches of ids, which have 256 KiB each. */
 const READ_AHEAD_BYTES: number = 1024 * 1024;
 
-/** Reads and truncates the log. Appends go through journal/write-behind.ts, in one batch with all other changes. */
+/**
+ * Reads and truncates the seen-log. Appends go through journal/write-behind.ts, in one atomic write with all other
+ * changes.
+ */
 export class SeenLog {
   /** The number of unfinished iterations of {@link entries}. */
   readers = 0;
   readonly #db: Database;
-  /** The log is empty before this position. A delete from the first key would scan all tombstones again. */
+  /**
+   * The seen-log is empty before this position, so the next delete starts here. Starting at the first key would scan
+   * all of LevelDB's tombstones again.
+   */
   #start: LogPosition = LOG_START;
   #working: Promise<void> | undefined;
   readonly #space: DiskSpace;
@@ -29,7 +35,7 @@ export class SeenLog {
     this.#failed = failed;
   }
 
-  /** Yields every batch that is in the log now, oldest first. */
+  /** Yields every batch of id records that is in the seen-log now, oldest first. */
   async *entries(): AsyncGenerator<readonly [LogPosition, Uint8Array]> {
     this.readers += 1;
     try {
@@ -45,8 +51,8 @@ export class SeenLog {
   }
 
   /**
-   * Deletes everything before `end`. Does nothing while a delete or merge runs: the next call covers the same range, as
-   * it does after a failed delete.
+   * Deletes the seen-log's batches before `end`. Does nothing while another delete or a merge runs. The next call
+   * covers any range that was skipped, or whose delete failed.
    */
   clearBefore(end: LogPosition): void {
     if (this.#working !== undefined || !isBefore(this.#start, end)) return;
@@ -59,8 +65,8 @@ export class SeenLog {
   }
 
   /**
-   * Runs a delete or a merge after the one in progress.
-   * @param work receives the position at which the log begins
+   * Serialises deletes and merges of the seen-log: runs `work` once the previous one has ended.
+   * @param work receives the position at which the seen-log begins
    */
   exclusively(work: (start: LogPosition) => Promise<void>): Promise<void> {
     const working = (this.#working ?? Promise.resolve())

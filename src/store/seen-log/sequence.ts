@@ -11,26 +11,32 @@ export class Sequence {
     this.#now = now;
   }
 
-  /** A lower bound for the position of the next batch. */
+  /** A lower bound for the seen-log position of the next batch of ids. */
   get next(): LogPosition {
     return this.#next;
   }
 
-  /** The current time bucket. It never goes back, even if the clock does, because the log is in chronological order. */
+  /**
+   * The current time bucket, in six-hour periods since 1970. It never goes back, even if the clock does, because the
+   * seen-log is in chronological order.
+   */
   bucket(): number {
     const bucket = bucketOf(this.#now());
     if (bucket > this.#next.bucket) this.#next = { bucket, sequence: this.#next.sequence };
     return this.#next.bucket;
   }
 
-  /** Allocates a position. It is never reused, even if the batch cannot be written. */
+  /**
+   * Allocates the seen-log position of a new batch of ids. A position is never reused, even if the batch cannot be
+   * written.
+   */
   take(): LogPosition {
     const at: LogPosition = { bucket: this.bucket(), sequence: this.#next.sequence };
     this.advancePast(at);
     return at;
   }
 
-  /** Ensures that the next batch follows the given position. */
+  /** Ensures that the next batch of ids in the seen-log follows the given position. */
   advancePast({ bucket, sequence }: LogPosition): void {
     this.#next = { bucket: Math.max(bucket, this.#next.bucket), sequence: Math.max(sequence + 1, this.#next.sequence) };
   }

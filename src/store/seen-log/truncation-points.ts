@@ -1,6 +1,6 @@
 /**
- * Finds the prefix of the seen-log that can be deleted. The log is in commit order, and the seen-set in arrival order.
- * A truncation point links the two: once the first `added` ids are evicted, nothing before `end` is needed.
+ * Finds the prefix of the seen-log that can be deleted. The seen-log is in commit order, and the seen-set in arrival
+ * order. A truncation point links the two: once the first `added` ids are evicted, nothing before `end` is needed.
  */
 import type { LogPosition } from '../database/key-layout.ts';
 
@@ -11,16 +11,25 @@ interface TruncationPoint {
 
 export class TruncationPoints {
   readonly #step: number;
-  /** The points, oldest first: at most one for every `step` ids in the seen-set, plus one. */
+  /**
+   * The candidate positions for truncating the seen-log, oldest first: at most one for every `step` ids in the
+   * seen-set, plus one.
+   */
   readonly #list: TruncationPoint[] = [];
   #last = 0;
 
-  /** @param step the least number of ids between two points. The log may be this much longer than necessary. */
+  /**
+   * @param step the least number of ids between two truncation points. The seen-log may be this many ids longer than
+   *   necessary.
+   */
   constructor(step: number) {
     this.#step = step;
   }
 
-  /** Records that the log before `end` holds only ids among the first `added`. */
+  /**
+   * Notes a truncation point: before `end`, the seen-log holds only the first `added` ids that entered the seen-set.
+   * Does nothing if the previous point is fewer than `step` ids back.
+   */
   note(added: number, end: LogPosition): void {
     if (added - this.#last < this.#step) return;
     this.#last = added;
@@ -28,8 +37,8 @@ export class TruncationPoints {
   }
 
   /**
-   * Removes the points that are reached once the first `dropped` ids are evicted.
-   * @returns the position before which the log can be deleted, or `undefined` if no new point is reached
+   * Removes the truncation points whose ids have all left the seen-set, given that its first `dropped` ids have.
+   * @returns the position before which the seen-log can be deleted, or `undefined` if no new point is reached
    */
   takeReached(dropped: number): LogPosition | undefined {
     let end: LogPosition | undefined;

@@ -1,4 +1,4 @@
-/** Draws random hash keys for id-ring.ts, which has no randomness of its own. */
+/** Draws the secret key of the hash function in id-ring.ts, which is sans-I/O and so has no random source. */
 import type { IdHashKey } from './id-ring.ts';
 
 export function randomHashKey(): IdHashKey {

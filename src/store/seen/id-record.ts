@@ -1,9 +1,9 @@
 /**
- * The binary format of an id record in the seen-log.
+ * The binary format of an id record: one entry of the seen-set, as the journal and the seen-log store it.
  *
  *     32 bytes  the rumor's id
  *     1 byte    state: hops (4 bits), 0, 0, relayed, delivered
- *     2 bytes   tag of the source
+ *     2 bytes   hash of the peer that sent the rumor, see source-tags.ts
  *     1 byte    number of the agent
  *
  * Sans-I/O.
@@ -22,7 +22,7 @@ const RESERVED = 0x0c;
 const FLAGS = 0x0f;
 const HOPS = 0xf0;
 
-// All 256 states, so that reading one allocates nothing.
+// The decoded form of all 256 state bytes, so that `unpackSeen` allocates nothing.
 const STATES: readonly Seen[] = Array.from({ length: 256 }, (_, state) =>
   Object.freeze({ hops: state >>> 4, delivered: (state & DELIVERED) !== 0, relayed: (state & RELAYED) !== 0 }),
 );
@@ -44,8 +44,8 @@ export function mergeStates(a: number, b: number): number {
 }
 
 /**
- * Writes one record.
- * @param tag the source's tag, see source-tags.ts
+ * Encodes one id record of the seen-set at offset `at`.
+ * @param tag the 16-bit hash of the peer that sent the rumor, see source-tags.ts
  * @param agent the agent's number, see agent-state.ts
  */
 export function writeIdRecord(
@@ -63,24 +63,24 @@ export function writeIdRecord(
   into[at + ID_BYTES + 3] = agent;
 }
 
-/** The source's tag in the record at `at`. */
+/** Reads the 16-bit hash of the peer that sent the rumor, from the id record at offset `at`. */
 export function tagAt(bytes: Uint8Array, at: number): number {
   return (bytes[at + ID_BYTES + 1]! << 8) | bytes[at + ID_BYTES + 2]!;
 }
 
-/** The agent's number in the record at `at`. */
+/** Reads the number of the rumor's agent (see agent-state.ts) from the id record at offset `at`. */
 export function agentAt(bytes: Uint8Array, at: number): number {
   return bytes[at + ID_BYTES + 3]!;
 }
 
-/** Whether `value` holds whole and valid records. */
+/** Whether `value` is one or more whole id records, none of which has a reserved bit set. */
 export function isPackedIds(value: Uint8Array): boolean {
   if (value.length === 0 || value.length % ID_RECORD_BYTES !== 0) return false;
   for (let at = ID_BYTES; at < value.length; at += ID_RECORD_BYTES) if ((value[at]! & RESERVED) !== 0) return false;
   return true;
 }
 
-/** The id that begins at `at`. */
+/** Reads the rumor id of the id record at offset `at`. */
 export function readId(bytes: Uint8Array, at: number): RumorId {
   return readHex(bytes, at) as RumorId;
 }

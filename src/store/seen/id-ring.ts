@@ -6,14 +6,14 @@
  * 2^89. An author needs 2^64 hashes to make two of their own messages collide, and 2^128 to collide with somebody
  * else's.
  *
- * In a full ring an id takes 16 bytes, 8 to 16 in the table, and its columns. Just after growing it is twice that.
- * Sans-I/O.
+ * In a full ring an id takes 16 bytes, 8 to 16 more in the hash table, and the size of its associated values (columns).
+ * Just after the ring has grown, an id takes twice as much. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
 import { hexDigit } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 
-/** An array of values that accompany the ids, indexed by slot. */
+/** An array with one value for each id, indexed by the id's slot in the ring buffer. */
 export type Column = Uint8Array | Uint16Array | Uint32Array | Float64Array;
 export type Columns = Readonly<Record<string, Column>>;
 
@@ -25,7 +25,7 @@ export type Columns = Readonly<Record<string, Column>>;
 export type IdHashKey = readonly [number, number];
 
 /**
- * The home index of an id in the hash table.
+ * The index in the hash table at which the probing for an id starts.
  * @param first the id's first 32 bits
  * @param second its next 32 bits
  * @param shift 32 - log2 of the table's length
@@ -35,25 +35,31 @@ export function hashIndex(first: number, second: number, key: IdHashKey, shift: 
 }
 
 const WORDS = 4;
-/** The initial capacity, which doubles as needed. It is small, since rings would be most of an idle node's RAM. */
+/**
+ * The initial capacity, which doubles as needed. It is small, since large empty rings would be most of an idle node's
+ * RAM.
+ */
 const FIRST_CAPACITY = 64;
 /** The largest capacity: this many ids fill a typed array of 2 GiB. */
 export const MAX_IDS: number = 2 ** 27;
 
-/** A bounded set of ids. The slot of an id is valid until the next `add`. */
+/** A bounded set of ids. The slot of an id, its index in the ring buffer, is valid until the next `add`. */
 export class IdRing<C extends Columns> {
   readonly #maxIds: number;
   readonly #key: IdHashKey;
   readonly #makeColumns: (capacity: number) => C;
   #columns: C;
   #words: Uint32Array;
-  /** The hash table: slot + 1, or 0 if empty. Its length is a power of two, and at least twice the capacity. */
+  /**
+   * The hash table. Each cell holds an id's slot in the ring buffer plus 1, or 0 if it is empty. Its length is a power
+   * of two, and at least twice the capacity.
+   */
   #table: Uint32Array;
   #shift: number;
   #capacity: number;
   #head = 0;
   #size = 0;
-  // The first four words of the id that was last looked up.
+  // The first 16 bytes of the id that was last looked up, as four 32-bit words. `add` and `replace` insert this id.
   #a = 0;
   #b = 0;
   #c = 0;
@@ -79,7 +85,10 @@ export class IdRing<C extends Columns> {
     return this.#size;
   }
 
-  /** The columns, indexed by slot. Do not retain them, since `add` may replace them. */
+  /**
+   * The arrays of values associated with the ids, indexed by slot. Do not retain the arrays, since `add` may replace
+   * them.
+   */
   get columns(): C {
     return this.#columns;
   }
@@ -107,7 +116,11 @@ export class IdRing<C extends Columns> {
     return this.#locate();
   }
 
-  /** Adds the id that was last looked up and not found. Its columns still hold the values of the slot's former id. */
+  /**
+   * Adds the id that was last looked up and not found. The caller must set the columns, which still hold the values of
+   * the slot's former id.
+   * @returns the id's slot
+   */
   add(): number {
     if (this.#size === this.#maxIds) this.dropOldest();
     if (this.#size === this.#capacity) this.#grow();
@@ -118,7 +131,10 @@ export class IdRing<C extends Columns> {
     return slot;
   }
 
-  /** Overwrites `slot` with the id that was last looked up and not found. The new id inherits the slot's age. */
+  /**
+   * Overwrites `slot` with the id that was last looked up and not found. The new id inherits the slot's place in the
+   * eviction order.
+   */
   replace(slot: number): void {
     this.#unlink(slot);
     this.#write(slot);
@@ -203,7 +219,7 @@ function makeTable(capacity: number): Uint32Array {
   return new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(2 * capacity, 2))));
 }
 
-/** Copies a full ring so that it starts at the first slot. */
+/** Copies a full ring buffer into a larger array, so that its oldest item, at `head`, moves to index 0. */
 function unroll(from: Column, to: Column, head: number): void {
   to.set(from.subarray(head));
   to.set(from.subarray(0, head), from.length - head);

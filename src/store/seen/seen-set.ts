@@ -2,7 +2,7 @@
  * The seen-set: the ids of the rumors that this node has seen, in RAM, for deduplication. The store supplies the time,
  * and rebuilds the set from the seen-log at a start.
  *
- * An id takes 19 bytes, and 8 to 16 in the table: 27 in all at a million ids. Sans-I/O.
+ * An id takes 19 bytes, and 8 to 16 in the hash table: 27 in all at a million ids. Sans-I/O.
  */
 import type { Seen } from '../../base/agent.ts';
 import { ID_BYTES } from '../../base/ids.ts';
@@ -14,19 +14,19 @@ import type { IdHashKey } from './id-ring.ts';
 import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**
- * Fair eviction applies while a full set has no id older than this: the peer that sent the most ids loses one first.
- * Our choice: 24 hours.
+ * While a full seen-set has no id older than this many time buckets, eviction is fair, not FIFO: it takes an id of the
+ * peer that sent the most, so that a flood cannot push out the ids of other peers. Our choice: 24 hours.
  */
 const FAIR_BUCKETS: number = (24 * 60 * 60 * 1000) / BUCKET_MS;
 /**
- * The most slots that are scanned for an id of the top source. If none is found, the oldest id is evicted. Our choice:
- * the scan takes 10 microseconds.
+ * The most slots that are scanned for an id to evict of the peer that sent the most ids. If none is found, the oldest
+ * id is evicted. Our choice: the scan takes 10 microseconds.
  */
 const MAX_SEARCHED = 1024;
 
 interface Bucket {
   readonly bucket: number;
-  /** The value of `added` just before the bucket's first id. */
+  /** How many ids had been appended to the set (`added`) before the first id of this time bucket. */
   readonly from: number;
 }
 
@@ -36,22 +36,27 @@ interface SeenColumns extends Record<string, Uint8Array | Uint16Array> {
 }
 
 /**
- * An id belongs to the time bucket of its first arrival, and merging does not refresh it. An id that replaces a
- * flooder's id inherits its age, and so expires up to 24 hours early.
+ * The seen-set in RAM. An id expires with the six-hour bucket of its first arrival, and a duplicate does not refresh
+ * it. Under fair eviction, a new id takes the slot of an id of the peer that sent the most. It inherits that slot's
+ * age, and so expires up to 24 hours early.
  */
 export class SeenSet {
   readonly #ring: IdRing<SeenColumns>;
   readonly #maxIds: number;
   /** The time buckets, oldest first. A bucket stays until it expires, even if its ids were evicted earlier. */
   readonly #buckets: Bucket[] = [];
-  /** The number of ids for each source tag (source-tags.ts). */
+  /** How many ids in the set came from each peer, keyed by the peer's 16-bit hash (source-tags.ts). */
   readonly #countBySource: Map<number, number> = new Map();
-  /** The tag of the source with the most ids, approximately. Recomputed when that source has lost a quarter of them. */
+  /**
+   * The 16-bit hash of the peer that sent the most ids in the set, approximately. Recomputed when a quarter of that
+   * peer's ids are gone.
+   */
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * The cursor of the scan for an id of the top source, counted from the oldest id. It is not reset when the top source
-   * changes, since the slots that it has passed were just given to new ids.
+   * The cursor of the scan for an id to evict of the peer that sent the most ids, counted from the oldest id. The
+   * cursor is not reset when another peer takes the lead, since the slots that it has passed were just given to new
+   * ids.
    */
   #searchFrom = 0;
   #added = 0;
@@ -80,12 +85,15 @@ export class SeenSet {
     return this.#added;
   }
 
-  /** The number of appended slots that have been evicted. Slots are evicted in the order of their addition. */
+  /**
+   * The number of ids that have left the oldest end of the ring, by expiry or FIFO eviction. Ids that were replaced in
+   * their slot do not count.
+   */
   get dropped(): number {
     return this.#added - this.#ring.size;
   }
 
-  /** Looks an id up without allocating: equal states are the same object. */
+  /** Looks a rumor id up without allocating: entries with the same hops and flags share one frozen object. */
   get(id: RumorId): Seen | undefined {
     const slot = this.#ring.find(id);
     return slot < 0 ? undefined : unpackSeen(this.#ring.columns.state[slot]!);
@@ -98,7 +106,7 @@ export class SeenSet {
 
   /**
    * Adds an id, or merges its state: the higher hop count wins, and flags stay set.
-   * @param tag the source's tag, see source-tags.ts
+   * @param tag the 16-bit hash of the peer that sent the rumor, see source-tags.ts
    * @param bucket the current time bucket, never below that of the previous call
    */
   merge(entry: Remembered, tag: number, bucket: number): void {
@@ -111,7 +119,7 @@ export class SeenSet {
     this.#merge(this.#ring.findBytes(bytes, at), bytes[at + ID_BYTES]!, tagAt(bytes, at), bucket);
   }
 
-  /** Evicts the ids of all buckets before `bucket`. */
+  /** Evicts the ids that first arrived before the six-hour time bucket `bucket`. */
   expireBefore(bucket: number): void {
     for (let oldest = this.#buckets[0]; oldest !== undefined && oldest.bucket < bucket; oldest = this.#buckets[0]) {
       const end = this.#buckets[1]?.from ?? this.#added;
@@ -182,7 +190,10 @@ export class SeenSet {
     this.#topSource = tag;
   }
 
-  /** The bucket of the oldest id: the last one that begins at or before it, since empty buckets stay in the list. */
+  /**
+   * The time bucket of the oldest id: the last bucket that begins at or before that id, since empty buckets stay in the
+   * list.
+   */
   #oldestBucket(): number {
     const { dropped } = this;
     let found = 0;
@@ -193,7 +204,10 @@ export class SeenSet {
     return found;
   }
 
-  /** Finds an id of the top source. @returns its distance from the oldest id, or 0 if none is found */
+  /**
+   * Finds an id to evict of the peer that sent the most ids.
+   * @returns its distance from the oldest id, or 0 if none is found
+   */
   #oldestOfTopSource(): number {
     const { tag } = this.#ring.columns;
     for (let looked = 0; looked < MAX_SEARCHED; looked += 1) {

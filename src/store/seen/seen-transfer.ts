@@ -10,7 +10,10 @@ import { nodeLimits } from '../../base/limits.ts';
 import { openStore } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 
-/** The size and the concurrency of an import's commits. Our choice: 36 KiB of log each, and the disk is never idle. */
+/**
+ * The size and the concurrency of an import's commits. Our choice: each commit has 36 KiB of id records, and the disk
+ * is never idle.
+ */
 const ENTRIES_PER_COMMIT = 1000;
 const MAX_COMMITS_IN_FLIGHT = 4;
 
@@ -23,8 +26,8 @@ const line = z.strictObject({
 }) satisfies z.ZodMiniType<SeenEntry, unknown>;
 
 /**
- * Adds entries to the ids that an agent has seen. They count as seen now. For a known id, the higher hop count wins,
- * and flags stay set.
+ * Imports entries into an agent's seen-set. They expire as if they had arrived now, whatever their `sinceMs` says. For
+ * a known id, the higher hop count wins, and flags stay set.
  * @returns the number of entries, once they are on disk
  * @throws HearsayError `HEARSAY_BAD_DATA` for an invalid entry, and errors of the store. The entries before it are
  *   kept.
@@ -42,7 +45,8 @@ export async function restoreSeen(
     const written = new Promise<void>((resolve, reject) =>
       store.append(changes, (error) => (error === undefined ? resolve() : reject(error))),
     );
-    // The first failed commit ends the import, so later rejections would be unhandled.
+    // The first failed commit ends the import, so nobody awaits the later ones. This handler keeps their rejections
+    // from being unhandled.
     written.catch(() => undefined);
     inFlight.push(written);
     remember = [];
@@ -63,7 +67,10 @@ export async function restoreSeen(
   return count;
 }
 
-/** Yields an agent's entries as lines. No node may be using the directory. @throws HearsayError as {@link openStore} */
+/**
+ * Yields the entries of an agent's seen-set as lines of JSON. No node may be using the directory.
+ * @throws HearsayError as {@link openStore}
+ */
 export async function* exportSeen(dir: string, agent: string): AsyncGenerator<string> {
   const store = await openStore({ dir }, nodeLimits(), Date.now);
   try {

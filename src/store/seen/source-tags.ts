@@ -1,7 +1,7 @@
 /**
  * Hashes the peer that sent a rumor to a 16-bit tag, for fair eviction in the seen-set. Peers with the same tag count
  * as one, which happens to two peers with a chance of at most 1 in 2^15. The hash is keyed by a secret of this
- * database, so a flooder cannot choose to share somebody's tag. Sans-I/O.
+ * database, so a peer that floods this node cannot choose an id with the tag of another peer. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { hashIndex } from './id-ring.ts';
@@ -9,10 +9,15 @@ import type { IdHashKey } from './id-ring.ts';
 
 export const SOURCES_SECRET_BYTES = 8;
 
-/** The capacity of the tag cache, which is cleared when full. Our choice: four times `limits.maxLinks`. */
+/**
+ * The capacity of the cache from peer id to hash, which is cleared when full. Our choice: four times `limits.maxLinks`.
+ */
 const MAX_KNOWN = 1_024;
 
-/** Computes tags, from 1 to 2^16 - 1. Tag 0 stands for this node's own rumors, and for ids from schema 1. */
+/**
+ * Hashes peer ids to tags from 1 to 2^16 - 1. Tag 0 stands for this node's own rumors, and for rumor ids that were
+ * stored under database schema 1, which recorded no sender.
+ */
 export class SourceTags {
   readonly #key: IdHashKey;
   readonly #known: Map<PeerId, number> = new Map();
