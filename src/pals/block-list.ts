@@ -7,7 +7,7 @@ import type { Bowl, Effect } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 
 const PREFIX = '/blocked/';
-/** The most blocked devices. Our choice: the default of `limits.maxPals`. */
+/** The maximum number of devices that the user can block. Our choice: the default of `limits.maxPals`. */
 export const MAX_BLOCKED = 10_000;
 
 export function isBlockedIn(saved: Bowl['saved'], device: PeerId): boolean {

@@ -22,13 +22,15 @@ import type { Identity } from '../transport/identity.ts';
 import { TOKEN_BYTES } from './messages.ts';
 import { findLinks } from './pasted-link.ts';
 
-/** The most addresses in an invite: the same limit as in an address record. */
+/** The most addresses in an invite: the same limit as in the address records that peers exchange. */
 const MAX_INVITE_ADDRESSES = 8;
 /** How long an invite is valid by default. Our choice. */
 export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 
 /**
- * The purposes of a version 2 link. `guest`: a group, without friendship. `any-member`: see groups/invites/any-member.
+ * The purposes that an invite link of version 2 can state. `group` and `group-v3`: joining a group. `device`: linking
+ * another of the user's devices. `guest`: joining a group without becoming the inviter's friend. `any-member`: joining
+ * a group through any member, see groups/invites/any-member.
  */
 const PURPOSES = ['group', 'group-v3', 'device', 'guest', 'any-member'] as const;
 export type InvitePurpose = (typeof PURPOSES)[number];
@@ -41,15 +43,18 @@ export interface Invite {
   readonly inviter: PeerId;
   /** Where to dial the inviter, best first: 1 to 8 addresses without peer ids. */
   readonly addresses: readonly string[];
-  /** 16 random bytes. */
+  /** The secret bearer token that the redeemer presents to the inviter: 16 random bytes. */
   readonly token: Uint8Array;
   /** The expiry time, in ms since 1970. */
   readonly expiresMs: number;
   /** The inviter's self-chosen display name, 1 to 64 bytes. It proves nothing. */
   readonly name?: string | undefined;
-  /** The link admits to a group without creating a friendship. */
+  /** Set if the invite admits to a group without creating a friendship. */
   readonly isGuest?: true;
-  /** Set if any member of a group can honour the link. `groups/invites/any-member/link-format.ts` reads it. */
+  /**
+   * The group's details, set only if any member of the group can admit the redeemer, not just the inviter.
+   * `groups/invites/any-member/link-format.ts` parses this field.
+   */
   readonly group?: unknown;
 }
 
@@ -64,7 +69,8 @@ const body = z.object({
   expiresMs: z.int().check(z.minimum(0), z.maximum(MAX_DATE_MS)),
   inviter: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === 32)),
   token: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === TOKEN_BYTES)),
-  // The name appears in error messages, so an unsafe one is dropped. The link works without it.
+  // The name appears in error messages, so an invalid name, such as one with control characters, is dropped. The invite
+  // works without a name.
   name: orElse(z.optional(z.string().check(z.refine(isPersonName))), undefined),
   for: z.optional(z.string()),
   group: z.optional(z.custom()),
@@ -74,11 +80,14 @@ export interface InviteContent extends Pick<Invite, 'token' | 'expiresMs' | 'nam
   readonly identity: Identity;
   /** The inviter's addresses, best first. The invite takes the first eight dialable ones, so not 0.0.0.0 or port 0. */
   readonly addresses: readonly string[];
-  /** The link's purpose. Without one, the link has version 1, which every release can redeem. */
+  /**
+   * The purpose of the invite link. Without a purpose, the link has format version 1, which every release can redeem.
+   */
   readonly for?: InvitePurpose | undefined;
 }
 
 /**
+ * Encodes and signs an invite link.
  * @throws HearsayError `HEARSAY_NO_ADDRESS` if no address can be dialled, `HEARSAY_BAD_ADDRESS` for one that does not
  *   parse
  */
@@ -116,7 +125,8 @@ function domainOf(version: number, signed: Uint8Array): Uint8Array {
 }
 
 /**
- * Reads the first whole link in a pasted text, such as a mail, a chat message or the address of a page.
+ * Parses and verifies the first intact invite link in a pasted text, such as a mail, a chat message or the address of a
+ * page.
  * @param wanted `device` to expect a link that adds one of the user's own devices. By default, such links are refused
  * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`
  */
@@ -162,7 +172,10 @@ function readSigned(link: unknown): z.infer<typeof body> {
   throw bad('This invite is incomplete or was changed. Copy the whole link again.');
 }
 
-/** @returns `undefined` unless the text is exactly a signature and the body that it signs */
+/**
+ * Decodes the `i` parameter of an invite link, and verifies it.
+ * @returns `undefined` unless `text` is exactly a signature and the body that it signs
+ */
 function verified(version: number, text: string): z.infer<typeof body> | undefined {
   const bytes = Buffer.from(text, 'base64'); // This decoder also accepts base64url.
   const signed = bytes.subarray(SIGNATURE_BYTES);
@@ -181,7 +194,9 @@ function base64url(bytes: Buffer): string {
   return bytes.toString('base64').replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/** Creates the error for a bad link. It never includes the link, which may still be valid. */
+/**
+ * Creates the error for a bad invite link. The error never includes the link, whose secret token may still be valid.
+ */
 function bad(message: string): HearsayError {
   return new HearsayError('HEARSAY_BAD_INVITE', { field: 'link', message });
 }

@@ -13,12 +13,13 @@ export type TokenRefusal = 'bad-invite' | 'invite-used' | 'invite-expired';
 export interface SavedInvite {
   /** The local name of the group to which the invite admits. `null` if this node has since left that group. */
   readonly group?: string | null | undefined;
-  /** The invite links another of the user's own devices. */
+  /** True if the invite adds another of the user's own devices. */
   readonly isOwn?: boolean | undefined;
-  /** The invite admits to a group without creating a friendship. */
+  /** True if the invite admits to a group without creating a friendship. */
   readonly isGuest?: boolean | undefined;
   /**
-   * The token's hash, if any member can honour the invite. The group's state then decides, and this entry mirrors it.
+   * The token's hash, set if any member of the group can admit the redeemer. The group's replicated state then decides
+   * whether the invite is valid, and this saved entry only mirrors that state.
    */
   readonly link?: string | undefined;
   readonly expiresMs: number;
@@ -44,7 +45,7 @@ interface LegacyInvite {
   readonly used: boolean;
 }
 
-/** The most people for one invite: as many as one person may admit to a group. */
+/** The most people who can redeem one invite: as many as one person may admit to a group. */
 export const MAX_PEOPLE = 32;
 const PREFIX = '/invite/';
 /**
@@ -59,15 +60,18 @@ export function tokenHash(token: Uint8Array): string {
 }
 
 /**
- * A second hash of the token, by which members remember the link that admitted them. Early releases also used it as the
- * inviter's key for group invites.
+ * A second hash of an invite's token, by which a group's member remembers which invite admitted it. In early releases,
+ * the inviter also saved group invites under this hash.
  */
 export function memberHash(token: Uint8Array): string {
   const text = `hearsay/1 group invite ${readHex(token, 0, token.length)}`;
   return primitives().sha256Hex(new TextEncoder().encode(text)).slice(0, 32);
 }
 
-/** All invites by key, including used and expired ones. */
+/**
+ * All invites among the pals agent's saved values, by the key that they are saved under, including used and expired
+ * ones.
+ */
 export function invitesIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, SavedInvite> {
   return new Map(
     [...saved.keys()].filter((key) => key.startsWith(PREFIX)).map((key) => [key, readInvite(saved.get(key))]),
@@ -91,7 +95,7 @@ function readInvite(saved: unknown): SavedInvite {
 
 /**
  * Adds invites, keyed by token hash. Past {@link MAX_INVITES}, those that expire first are evicted. Used and expired
- * invites stay until then, so that a late peer learns why it fails.
+ * invites stay until they are evicted, so that a peer that comes too late learns why it is refused.
  */
 export function addInvites(
   saved: ReadonlyMap<string, unknown>,
@@ -130,9 +134,9 @@ export function useInvite(
 }
 
 /**
- * Ends the invites that match the filter.
- * @param isLeft this node has left their group, whose name may now be reused. The invites stay, so that redeemers learn
- *   this. Otherwise they are revoked and deleted
+ * Returns the effects that end the invites that match the filter.
+ * @param isLeft true if this node has left the invites' group, whose name may now be reused. The invites then stay,
+ *   with `group: null`, so that redeemers learn that the inviter has left. If false, the invites are deleted
  */
 export function endInvites(
   saved: ReadonlyMap<string, unknown>,

@@ -31,7 +31,7 @@ export interface InvitePort {
   /** Where this node would dial a peer, best first. */
   addressesOf(peer: PeerId): readonly string[];
   /**
-   * Resolves once there is a link to the peer.
+   * Dials the peer, and resolves once there is an authenticated link to it.
    * @throws HearsayError `HEARSAY_UNREACHABLE`, `HEARSAY_HANDSHAKE_FAILED`, `HEARSAY_CLOCK_SKEW`, `HEARSAY_REFUSED`
    */
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
@@ -39,19 +39,22 @@ export interface InvitePort {
   barrier(peer: PeerId): Promise<void>;
 }
 
-/** The longest lifetime of an invite. Our choice: as long as a gesture is retransmitted. */
+/**
+ * The longest lifetime of an invite. Our choice: as long as a node retransmits the `hey` that tells a peer that it was
+ * added.
+ */
 const MAX_INVITE_LIFE_MS = RETRY_FOR_MS;
 
-/** Stands in for an invite that is not in the table. */
+/** A null object for an unknown invite: it has expired, and has no uses left. */
 const NONE: SavedInvite = { expiresMs: 0, people: 0, by: [] };
 
 export interface InviteOptions {
   /**
-   * How many people can use the link, 1 to 32. Opening it twice counts as one use.
+   * How many people can use the invite link, 1 to 32. One peer that opens it twice counts as one use.
    * @defaultValue 1
    */
   readonly people?: number | undefined;
-  /** How long the link is valid, 1 ms to 30 days. @defaultValue 7 days */
+  /** How long the invite link is valid, 1 ms to 30 days. @defaultValue 7 days */
   readonly ttlMs?: number | undefined;
 }
 
@@ -59,7 +62,10 @@ export class Invites {
   readonly #app: PalsPort;
   readonly port: InvitePort;
   readonly #limits: NodeLimits;
-  /** A hook for groups, which must revoke a link that any member can honour before the table deletes it. */
+  /**
+   * A hook that runs before invites are deleted from this node. If any member of a group can honour such an invite, the
+   * hook must first revoke it in that group.
+   */
   beforeRevoke: ((which: InviteFilter) => Promise<void> | undefined) | undefined;
   /** A hook for groups: whether the user has lost the right to invite people to a group. */
   isBarred: ((group: string) => boolean) | undefined;
@@ -95,7 +101,7 @@ export class Invites {
     return link;
   }
 
-  /** Encodes and signs a link, without saving an invite. By default, the link has this node's addresses. */
+  /** Encodes and signs an invite link, without saving the invite. By default, the link has this node's addresses. */
   async write(
     link: Pick<InviteContent, 'token' | 'expiresMs' | 'for' | 'group'> & Partial<Pick<InviteContent, 'addresses'>>,
   ): Promise<string> {
@@ -109,7 +115,7 @@ export class Invites {
     return this.command({ type: 'invite', invites });
   }
 
-  /** The remaining uses of a link. See `node.pals.placesLeft`. */
+  /** The remaining uses of an invite link. See `node.pals.placesLeft`. */
   placesLeft(link: string): number {
     const token = this.#ownToken(link);
     const { people, by, expiresMs, group, isOwn }: SavedInvite = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
@@ -134,7 +140,8 @@ export class Invites {
   }
 
   /**
-   * Returns the token of a link that this node made. @throws HearsayError `HEARSAY_BAD_INVITE` for another node's link
+   * Returns the token of an invite link that this node made.
+   * @throws HearsayError `HEARSAY_BAD_INVITE` for another node's link
    */
   #ownToken(link: string): Uint8Array {
     const { inviter, token } = parseInvite(link, 0);
@@ -145,7 +152,11 @@ export class Invites {
     });
   }
 
-  /** Implements `node.pals.redeem`. @param isForGroup the caller joins the group, so a guest link is acceptable */
+  /**
+   * Implements `node.pals.redeem`.
+   * @param isForGroup true if the caller goes on to join the invite's group. Only then is a guest link, which creates
+   *   no friendship, accepted
+   */
   async redeem(link: string, isForGroup = false): Promise<PeerId> {
     const { inviter, addresses, token, isGuest = false, group } = parseInvite(link, this.port.now());
     if ((isGuest && !isForGroup) || group !== undefined)
@@ -184,8 +195,8 @@ export class Invites {
   }
 
   /**
-   * Waits for the inviter's first response. The host answers each poke within `pokeTimeoutMs`, and the deadline allows
-   * as much again for events that are queued ahead.
+   * Waits for the first value of `source`, a stream of the inviter's responses, for twice `pokeTimeoutMs` at most. The
+   * agent host answers each poke within one `pokeTimeoutMs`, and the second allows for events that are queued ahead.
    */
   #first<T>(source: Observable<T>, message: string): Promise<T> {
     const boundMs = 2 * this.#limits.pokeTimeoutMs;
@@ -197,7 +208,7 @@ export class Invites {
     return firstValueFrom(source.pipe(takeUntil(deadline$), throwIfEmpty(ended)));
   }
 
-  /** Sends a command to the pals agent. `PalsHandle` also uses this for changes of the friend graph. */
+  /** Sends a command to the pals agent. `PalsHandle` also uses this method for changes of the friend graph. */
   command(command: PalsCommand): Promise<void> {
     return commandPals(this.#app, command, this.#limits);
   }
@@ -221,7 +232,7 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
 
 /** Converts an inviter's refusal to an error. @param more additional or overriding entries for {@link REFUSALS} */
 export function refusalError(reason: string, more: typeof REFUSALS = {}): HearsayError {
-  // This is a Map, because an inviter's reason may be `constructor`.
+  // The lookup uses a Map: in a plain object, the inviter's reason `constructor` would find an inherited property.
   const known = new Map(Object.entries({ ...REFUSALS, ...more }));
   const [code, message] = known.get(reason) ?? ['HEARSAY_REFUSED', `The inviter refused: ${reason}.`];
   return new HearsayError(code, { field: 'link', message, value: reason });

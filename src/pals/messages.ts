@@ -1,6 +1,6 @@
 /**
- * The messages that the pals agent receives, with their schemas: gestures, hellos and redemptions from peers, and
- * commands from the local process.
+ * The messages that the pals agent receives, with their schemas: gestures (`hey` and `bye`), hellos and redemptions of
+ * invites from peers, and commands from the local process.
  */
 import * as z from 'zod/mini';
 import { isPeerId } from '../base/ids.ts';
@@ -9,7 +9,7 @@ import type { PeerId } from '../base/ids.ts';
 import type { Gesture, Hello, SentGesture } from './core/gestures.ts';
 import type { SavedInvite, InviteFilter } from './invite-table.ts';
 
-/** The name of the agent on every node. */
+/** The name under which the pals agent runs on every node. */
 export const PALS = 'pals';
 export const GESTURE = 'pals-gesture';
 export const HELLO = 'pals-hello';
@@ -23,7 +23,7 @@ export const REDEEM_ANSWER = 'pals-redeem-answer';
 /** The length of an invite's token: 128 bits, which cannot be guessed. */
 export const TOKEN_BYTES = 16;
 
-/** The inviter's answer to this node's redemption. */
+/** The inviter's answer to this node's attempt to redeem an invite. */
 export interface RedeemAnswer {
   readonly peer: PeerId;
   /** The hash of the token, to tell several redemptions apart. */
@@ -35,7 +35,7 @@ export interface RedeemAnswer {
 export type PalsCommand =
   | { readonly type: 'meet' | 'part'; readonly peer: PeerId; readonly lists: readonly string[] }
   | { readonly type: 'block' | 'unblock'; readonly devices: readonly PeerId[] }
-  /** Drops all devices of the people who own these devices. */
+  /** Ends the friendship with the people who own `devices`, by dropping every device of theirs. */
   | { readonly type: 'unfriend'; readonly devices: readonly PeerId[] }
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
@@ -56,7 +56,10 @@ const hello = z.object({
   held: z.nullable(natural),
 }) satisfies z.ZodMiniType<Hello, unknown>;
 const redeem = z.object({ token });
-/** Avoids `z.record`, which no other schema of a page needs, and which costs 0.7 KB with gzip. */
+/**
+ * Checks only that the invites, which come from this process, are an object. `z.record` is avoided, since no other
+ * schema in the browser bundle needs it, and it costs 0.7 KB with gzip.
+ */
 const invites = z.custom<Record<string, SavedInvite>>((value) => typeof value === 'object' && value !== null);
 const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal(['meet', 'part']), peer, lists }),

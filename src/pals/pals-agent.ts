@@ -1,7 +1,7 @@
 /**
  * The `pals` agent, after Urbit's `%pals`, which runs the friend graph on every node. Peers reach it only with pokes:
- * gestures, hellos and redemptions. Local agents can also watch it and peek into it. The wire format is in
- * docs/protocol/friends.md.
+ * gestures (`hey` and `bye`), hellos and redemptions of invites. Local agents can also watch it and peek into it. The
+ * wire format is in docs/protocol/friends.md.
  */
 import { Buffer } from '#platform';
 import { fact, leave, poke, refuse, wait, watch } from '../base/agent.ts';
@@ -32,7 +32,7 @@ import type { PalsCommand, RedeemAnswer } from './messages.ts';
 import { savedPals, toEffect } from './pals-effects.ts';
 
 export interface PalsAgentOptions {
-  /** Identifies the node's directory, in 32 hex digits: `store.incarnation`. */
+  /** The random id of the node's database, in 32 hex digits: `store.incarnation`. */
   readonly incarnation: string;
   readonly random: Random;
   readonly limits: NodeLimits;
@@ -41,13 +41,16 @@ export interface PalsAgentOptions {
 }
 
 const LINKS = '/links';
-/** The delay before watching the `links` agent again. It refuses a watch only if the node is overloaded. */
+/**
+ * The delay before a refused watch of the built-in `links` agent, which reports opened and closed links, is repeated.
+ * That agent refuses only if the node is overloaded.
+ */
 const LINKS_RETRY_MS = 60_000;
 /** The refusal reasons that mean that the inviter did not process the poke. */
 const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
 
 /**
- * The agent, one per node.
+ * The pals agent, of which each node runs one.
  *
  * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>`, `/lists`,
  * `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, a map from peer to boolean from `/receipts`, this
@@ -152,8 +155,8 @@ export class PalsAgent implements Agent {
   }
 
   /**
-   * A failed event has lost its effects. So the core is rebuilt from its saved records, and learns again which links
-   * are open.
+   * The effects of a failed event are dropped, so `PalsCore` may be ahead of the disk. It is rebuilt from the saved
+   * records, and learns again which links are open.
    */
   onFail(_error: Error, bowl: Bowl): readonly Effect[] {
     this.#core = undefined;
@@ -188,8 +191,8 @@ export class PalsAgent implements Agent {
   }
 
   /**
-   * Adds the inviter and sends it the token. The wire records whether the inviter was already a pal: after a refusal,
-   * only a newly added one is dropped again.
+   * Redeems an invite: adds the inviter as a pal, and pokes it with the token. The poke's wire records whether the
+   * inviter was already a pal, since a refusal drops only an inviter that was newly added.
    */
   #redeem(inviter: PeerId, token: Uint8Array, bowl: Bowl): readonly Effect[] {
     if (inviter === bowl.our) return [refuse('bad-invite')];
@@ -206,7 +209,10 @@ export class PalsAgent implements Agent {
     return [...parted, fact(['/redeems'], REDEEM_ANSWER, answer)];
   }
 
-  /** Handles a peer's redemption. One event records it and adds the peer, so the two are atomic. */
+  /**
+   * Handles a peer that redeems an invite of this node. One event records the invite's use and adds the peer, so the
+   * two changes are atomic.
+   */
   #onRedeem(token: Uint8Array, bowl: Bowl): readonly Effect[] {
     const { our, src, saved, now } = bowl;
     if (src === our) return [refuse('self')];
@@ -237,7 +243,10 @@ export class PalsAgent implements Agent {
     }
   }
 
-  /** Returns the state machine of this run. The first event after a start builds it from the saved records. */
+  /**
+   * Returns the friend graph's state machine. The first event after each start of the agent builds it from the saved
+   * records.
+   */
   #graph(bowl: Bowl): PalsCore {
     if (this.#core === undefined || this.#run !== bowl.run) {
       const { incarnation, random, limits, devicesOf } = this.#options;

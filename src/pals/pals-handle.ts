@@ -37,7 +37,10 @@ export interface PeopleLookup {
   /** Whether `peer` is another of the user's own devices. */
   isOurs(peer: PeerId): boolean;
   nameOf(peer: PeerId): string | undefined;
-  /** Called once a change of blocks or labels is saved. @param block the devices that were just blocked or unblocked */
+  /**
+   * Called once the pals agent has saved a block, an unblock or a change of labels.
+   * @param block the devices that were just blocked or unblocked
+   */
   trustChanged?(block?: BlockChange): void;
 }
 
@@ -56,7 +59,8 @@ const NO_LOOKUP: PeopleLookup = { devicesOf: (peer) => [peer], isOurs: () => fal
 export class PalsHandle {
   /**
    * Emits `meet` for each target and `near` for each leeche, then every change: `meet` or `part` when you add or drop a
-   * peer, `near` or `away` when a peer adds or drops you. After a failed write, it begins again with all of them.
+   * peer, `near` or `away` when a peer adds or drops you. After a failed write to the disk, the stream starts over with
+   * all targets and leeches.
    * @example node.pals.changes$.subscribe(({ type, peer }) => console.log(type, peer));
    */
   readonly changes$: Observable<PalsEvent>;
@@ -70,8 +74,9 @@ export class PalsHandle {
     this.#invites = invites;
     this.#known = known;
     const once$ = merge(app.watch('/targets'), app.watch('/leeches')).pipe(map(({ data }) => data as PalsEvent));
-    // The agent ends its watches when it reloads after a failed write. Once the node has closed, it refuses new
-    // watches. The `repeat` of RxJS would add its schedulers to every page.
+    // Subscribes again whenever the pals agent ends its watches, as it does when it reloads after a failed write. Once
+    // the node has closed, the new watch is refused, and the stream completes. The `repeat` operator of RxJS would do
+    // the same, but adds its schedulers to the browser bundle.
     const again$ = new Observable<PalsEvent>((subscriber) => {
       const next = (change: PalsEvent): void => subscriber.next(change);
       const watch = (): void =>
@@ -82,9 +87,9 @@ export class PalsHandle {
   }
 
   /**
-   * Adds a peer, and puts it on these lists. Resolves once that is saved. The peer learns of it when the two nodes
-   * connect. If your node does not know the peer's address yet, use an {@link invite} instead. The node's own id
-   * changes nothing.
+   * Adds a peer as a pal, and gives it the labels in `lists`. Resolves once that is saved. The peer learns of it when
+   * the two nodes connect. If your node does not know the peer's address yet, use an {@link invite} instead. The node's
+   * own id changes nothing.
    * @param lists Private labels, such as `work`. They are added to those that the peer has.
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_BAD_DATA` for a label that is not 1 to 64 bytes long,
    *   `HEARSAY_OVERLOADED` past `limits.maxPals` or 64 labels for one peer
@@ -97,7 +102,8 @@ export class PalsHandle {
   }
 
   /**
-   * Drops a friend with all devices, or only takes them off these lists. Resolves once that is saved.
+   * Drops a friend with all devices, or, if `lists` is not empty, only removes those labels. Resolves once that is
+   * saved.
    * @param peer any of the devices, or the id of the person
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
@@ -106,7 +112,7 @@ export class PalsHandle {
     if (lists.length > 0) this.#labelled.next();
   }
 
-  /** Drops a single device, such as one that a friend has lost, or only takes it off these lists. @internal */
+  /** Drops a single device, such as one that a friend has lost, or only removes the labels in `lists`. @internal */
   static async drop(pals: PalsHandle, device: PeerId, lists: readonly string[] = []): Promise<void> {
     await pals.#invites.command({ type: 'part', peer: device, lists });
     if (lists.length > 0) pals.#known.trustChanged?.();
@@ -159,8 +165,8 @@ export class PalsHandle {
   }
 
   /**
-   * Everybody whom you added, or those on one list: one entry for each person, with all devices. Your own other devices
-   * are not among them.
+   * Everybody whom you added, or only those with the label `list`: one entry for each person, with all devices. Your
+   * own other devices are not among them.
    * @example for (const { name, devices } of node.pals.people()) console.log(name, devices.length);
    */
   people(list?: string): readonly Friend[] {
@@ -179,7 +185,7 @@ export class PalsHandle {
     });
   }
 
-  /** The peers that you added, or those on one list. Sorted. */
+  /** The peers that you added, or only those with the label `list`. Sorted. */
   targets(list?: string): readonly PeerId[] {
     return this.#app.peek(pathOf('/targets', list)) as readonly PeerId[];
   }
@@ -189,7 +195,7 @@ export class PalsHandle {
     return this.#app.peek('/leeches') as readonly PeerId[];
   }
 
-  /** The peers that you added and that added you, or those on one list. Sorted. */
+  /** The peers that you added and that added you, or only those with the label `list`. Sorted. */
   mutuals(list?: string): readonly PeerId[] {
     return this.#app.peek(pathOf('/mutuals', list)) as readonly PeerId[];
   }
@@ -202,7 +208,7 @@ export class PalsHandle {
     return this.#app.peek('/receipts') as ReadonlyMap<PeerId, boolean>;
   }
 
-  /** The lists in use. Sorted. */
+  /** The labels that you have given to at least one peer. Sorted. */
   lists(): readonly string[] {
     return this.#app.peek('/lists') as readonly string[];
   }
@@ -220,7 +226,8 @@ export class PalsHandle {
   }
 
   /**
-   * How many people can still use a link of this node, including a group's link. 0 if it has expired or was revoked.
+   * How many people can still use an invite link that this node made, also one for a group. 0 if it has expired or was
+   * revoked.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that another node made
    */
   placesLeft(link: string): number {
@@ -228,7 +235,8 @@ export class PalsHandle {
   }
 
   /**
-   * Revokes a link of this node, or all of its links. People who have already redeemed it stay your friends.
+   * Revokes an invite link that this node made, or all of them if `link` is left out. People who have already redeemed
+   * it stay your friends.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that another node made
    */
   uninvite(link?: string): Promise<void> {
@@ -238,7 +246,7 @@ export class PalsHandle {
   /**
    * Accepts an invite. Resolves with the inviter's id once you are mutuals and your apps have subscribed to each other.
    *
-   * If the link to the inviter breaks meanwhile, the inviter stays a target, and you can redeem the invite again.
+   * If the connection to the inviter breaks meanwhile, the inviter stays a target, and you can redeem the invite again.
    * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`, `HEARSAY_INVITE_USED`, `HEARSAY_UNREACHABLE`,
    *   `HEARSAY_OVERLOADED`, `HEARSAY_HANDSHAKE_FAILED` (another network, password or program), `HEARSAY_CLOCK_SKEW`,
    *   `HEARSAY_REFUSED`, `HEARSAY_TIMEOUT`

@@ -16,7 +16,7 @@ export interface PalsPort {
   watch(path: string): Observable<MarkedData>;
 }
 
-/** @throws HearsayError `HEARSAY_OVERLOADED` past a limit, `HEARSAY_REFUSED` */
+/** Pokes the pals agent with a command. @throws HearsayError `HEARSAY_OVERLOADED` past a limit, `HEARSAY_REFUSED` */
 export async function commandPals(app: PalsPort, command: PalsCommand, { maxPals }: NodeLimits): Promise<void> {
   try {
     await app.poke(COMMAND, command);

@@ -3,32 +3,36 @@
  * break inside a link looks like the whitespace after it, so only the signature can tell where the link ends.
  */
 
-/** Longest link, in characters. Fits eight of the longest addresses. */
+/** The longest invite link, in characters. Fits eight of the longest addresses. */
 const MAX_LINK_LENGTH = 6_000;
-/** Longest text that is searched (our choice: a long mail). */
+/** The longest text that is searched for an invite link (our choice: a long mail). */
 const MAX_TEXT_LENGTH = 100_000;
-/** The most links in one text that are tried (our choice). */
+/** The most invite links in one text whose signatures are checked (our choice). */
 const MAX_LINKS = 16;
 
 /** Builds a pattern that allows whitespace after each character, since a line may break even inside a link's prefix. */
 const spaced = (text: string): string => [...text].map((character) => `[${character}]\\s*`).join('');
-/** Matches a link. The value of `i` is captured in a lookahead, since it may run into the prefix of the next link. */
+/**
+ * Matches an invite link. The value of its parameter `i` is captured in a lookahead, since that capture may run into
+ * the prefix of the next link.
+ */
 const LINK = /* @__PURE__ */ new RegExp(
   `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}(?=([\\w\\s-]*)(&?)))?`,
   'gi',
 );
 
 export interface FoundLink {
-  /** The link's version, or 0 if the link is cut off before it. */
+  /** The invite link's format version, or 0 if the link is cut off before its parameter `i`. */
   readonly version: number;
-  /** The texts that may be the value of `i`, shortest first. */
+  /** The texts that may be the link's parameter `i`, shortest first. Only the signature tells which one is right. */
   readonly candidates: Iterable<string>;
 }
 
 /** Finds everything that begins like an invite, since a truncated copy may precede the whole link. */
 export function findLinks(pasted: unknown): readonly FoundLink[] {
   if (typeof pasted !== 'string' || pasted.length > MAX_TEXT_LENGTH) return [];
-  // Quoted-printable (RFC 2045) is tried as a second reading, since a plain link may contain `=3D` or break after `=`.
+  // Quoted-printable (RFC 2045) decoding is tried in addition to the text as pasted, not in its place, since a link
+  // that is not so encoded may also contain `=3D` or break after `=`.
   const readings = new Set([pasted, pasted.replace(/=\r?\n/g, '').replaceAll('=3D', '=')]);
   const matches = [...readings].flatMap((text) => [...unescaped(text).matchAll(LINK)]);
   const whole = matches.filter((match) => match[1] !== undefined);
@@ -37,12 +41,15 @@ export function findLinks(pasted: unknown): readonly FoundLink[] {
 
 function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
-  // A link with a further parameter is not supported, so the word before `&` is no candidate.
+  // Invite links with another parameter after `i` are not supported, so the value of `i` cannot end at an `&`.
   if (parameter === '&') words.pop();
   return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }
 
-/** Splits before `_` and `-`, which occur both in links and right after them: in `_italics_`, or a mail signature. */
+/**
+ * Splits a word before each `_` and `-`, where an invite link may end. Both characters occur inside links, and also
+ * right after them: in `_italics_`, or a mail signature.
+ */
 const pieces = (word: string): readonly string[] => word.split(/(?=[_-])/);
 
 /** Removes invisible characters and reply quoting, and undoes the escapes of Markdown, HTML and URLs. */

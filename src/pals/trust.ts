@@ -1,4 +1,7 @@
-/** Implements `Trust`, the wrapper's view of blocks and labels. Each answer covers all devices of a person. */
+/**
+ * Implements `Trust`, by which `withGossip` learns whom the user has blocked or labelled. Each answer covers all
+ * devices of a person.
+ */
 import type { Trust } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { PeopleLookup } from './pals-handle.ts';
@@ -10,7 +13,7 @@ import type { PeopleLookup } from './pals-handle.ts';
 export function trustOf(peek: (path: string) => unknown, known: Pick<PeopleLookup, 'devicesOf' | 'isOurs'>): Trust {
   const devicesOf = (peer: PeerId): readonly PeerId[] => [...new Set([peer, ...known.devicesOf(peer)])];
   const labelsOf = (device: PeerId): readonly string[] => (peek(`/labels/${device}`) as string[] | undefined) ?? [];
-  // `isOurs` comes last, because it looks through all groups.
+  // `isOurs` is evaluated last because it is slow: it searches all groups for the user's devices.
   return {
     isBlocked: (peer) => devicesOf(peer).some((device) => peek(`/blocked/${device}`) !== false) && !known.isOurs(peer),
     hasLabel: (peer, label) => devicesOf(peer).some((device) => labelsOf(device).includes(label)) || known.isOurs(peer),

@@ -9,55 +9,64 @@ import { backoff } from '../../base/util/backoff.ts';
 export interface Gesture {
   readonly kind: 'hey' | 'bye';
   /**
-   * Rises with every gesture from one peer to another: ms since 1970, or the last `seq` plus one. A safe integer, 0 or
-   * more.
+   * The timestamp of the last-writer-wins register, which rises with every `hey` or `bye` from one peer to another: ms
+   * since 1970, or the previous `seq` plus one. A safe integer, 0 or more.
    */
   readonly seq: number;
 }
 
-/** A gesture on the wire. */
+/** A `hey` or `bye` as it is sent to the peer. */
 export interface SentGesture extends Gesture {
-  /** Identifies the sender's directory, in 32 hex digits. If it changes, the sender has lost its data. */
+  /** The random id of the sender's database, in 32 hex digits. If the id changes, the sender has lost its data. */
   readonly incarnation: string;
 }
 
 /**
- * The state exchange that both sides send on every new link. It repairs lost gestures, and reveals that a peer has lost
- * its data: test/rules.md#p8.
+ * The message that both sides send on every new link, to compare their views of the friendship. It repairs a lost `hey`
+ * or `bye`, and reveals that a peer has lost its data: test/rules.md#p8.
  */
 export interface Hello {
-  /** Identifies the sender's directory, as in {@link SentGesture}. */
+  /** The random id of the sender's database, as in {@link SentGesture}. */
   readonly incarnation: string;
-  /** The sender's last gesture to the receiver. */
+  /** The last `hey` or `bye` that the sender made to the receiver. */
   readonly mine: Gesture | null;
-  /** The `seq` of the last gesture that the sender has from the receiver. */
+  /** The `seq` of the last `hey` or `bye` that the sender has from the receiver. */
   readonly held: number | null;
 }
 
 /**
- * Why a gesture is refused. `clock-skew`: its `seq` is too far ahead of this node's clock. `stale`: a newer one has
- * arrived.
+ * Why a peer's `hey` or `bye` is refused. `clock-skew`: its `seq` is too far ahead of this node's clock. `full`: the
+ * table of pals has no room. `self`: it came from this node. `stale`: a newer one has arrived.
  */
 export type GestureRefusal = 'clock-skew' | 'full' | 'self' | 'stale';
 
 /**
- * How far a `seq` may be ahead of this node's clock: a day, as for the certificates of links. Without this bound, a
- * gesture that was made under a wrong clock would outrank all later ones. Its sender is refused with `clock-skew`. Once
- * its clock is right, the next retry has a new `seq`.
+ * How far the timestamp (`seq`) of a `hey` or `bye` may be ahead of this node's clock: a day, as for the certificates
+ * of the Noise handshake. Without this bound, a gesture that was made under a wrong clock would outrank all later ones.
+ * Such a gesture is refused with `clock-skew`. Once the sender's clock is right, its next retry has a new `seq`.
  */
 export const MAX_AHEAD_MS: number = 24 * 60 * 60 * 1000;
 
-/** Whether a `seq` is at most {@link MAX_AHEAD_MS} ahead. Both sides ignore a gesture that is further ahead. */
+/**
+ * Whether a timestamp is at most {@link MAX_AHEAD_MS} ahead of `nowMs`. Sender and receiver both ignore a `hey` or
+ * `bye` that is further ahead.
+ */
 export function isCredible(seq: number, nowMs: number): boolean {
   return seq <= nowMs + MAX_AHEAD_MS;
 }
 
-/** The `seq` of a new gesture: the current time, or `last` plus one if that is higher and credible. */
+/**
+ * The timestamp of a new `hey` or `bye`: the current time, or `last` plus one if that is higher and at most
+ * {@link MAX_AHEAD_MS} ahead.
+ */
 export function nextSeq(last: number | undefined, nowMs: number): number {
   return last !== undefined && isCredible(last + 1, nowMs) ? Math.max(last + 1, nowMs) : nowMs;
 }
 
-/** Compares a received gesture with the stored one. `same`: a retransmission, which is acknowledged again. */
+/**
+ * Compares a received `hey` or `bye` with the last one stored from that peer. `same`: a retransmission, which is
+ * acknowledged again.
+ */
 export function compare(
   held: Gesture | null,
   given: Gesture,
@@ -68,15 +77,15 @@ export function compare(
   return given.seq === held.seq && given.kind === held.kind ? 'same' : 'stale';
 }
 
-/** The first and the longest delay between retransmissions of a gesture (our choice). */
+/** The first and the longest delay between retransmissions of a `hey` or `bye` (our choice). */
 const RETRY_FIRST_MS = 2_000;
 const RETRY_MAX_MS = 60 * 60 * 1000;
-/** How long a gesture is retried. Afterwards it is sent only if the two peers connect. */
+/** How long an unacknowledged `hey` or `bye` is retransmitted. Afterwards it is sent only if the two peers connect. */
 export const RETRY_FOR_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 /**
- * How long to wait for an acknowledgement: 2 s x 2^attempt, at most an hour. It has 20 % of jitter, so that peers that
- * lost the same friend do not all retry at once.
+ * How long to wait for the acknowledgement of a `hey` or `bye`: 2 s x 2^attempt, at most an hour. The delay has 20 % of
+ * jitter, so that peers that lost the same friend do not all retry at once.
  * @param attempt Counts from 0.
  * @param permille A random number from 0 to 400.
  */

@@ -1,10 +1,13 @@
-/** Tracks the links on which this node has sent its hello, so that it sends one per link. Sans-I/O. */
+/**
+ * Tracks the links on which this node has sent its `Hello`, the message that compares both sides' views of their
+ * friendship, so that it sends one per link. Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/keep-newest.ts';
 
 export class HelloTracker {
   readonly #maxLinks: number;
-  /** Open links, oldest first, and whether the hello was sent on each. */
+  /** The peers with an open link, oldest link first, and whether this node has sent its `Hello` on that link. */
   readonly #links = new Map<PeerId, boolean>();
 
   constructor(maxLinks: number) {
@@ -15,7 +18,9 @@ export class HelloTracker {
     return this.#links.has(peer);
   }
 
-  /** Records a new link, whose hello is now pending. Past `maxLinks`, the oldest link is forgotten. */
+  /**
+   * Records a new link, on which this node has not sent its `Hello` yet. Past `maxLinks`, the oldest link is forgotten.
+   */
   open(peer: PeerId): void {
     this.#links.delete(peer);
     this.#links.set(peer, false);
@@ -26,7 +31,7 @@ export class HelloTracker {
     this.#links.delete(peer);
   }
 
-  /** Whether a hello is pending for the peer. If so, marks it as sent. */
+  /** Whether this node has yet to send its `Hello` on the open link to the peer. If so, marks the `Hello` as sent. */
   take(peer: PeerId): boolean {
     if (this.#links.get(peer) !== false) return false;
     this.#links.set(peer, true);

@@ -6,7 +6,7 @@ import type { PalRecord } from './types.ts';
 /** A read-only view of the friend graph. All arrays are sorted. */
 export type Friends = Pick<PalTable, 'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'labelsOf' | 'lists' | 'receipts'>;
 
-/** Devices that a person may have, on average (our choice). */
+/** The table holds at most this many device records for each person that its limit allows (our choice). */
 const DEVICES_EACH = 4;
 
 export class PalTable {
@@ -23,7 +23,7 @@ export class PalTable {
     this.#devicesOf = devicesOf;
   }
 
-  /** The peers that this node has added, optionally only those on one list. */
+  /** The peers that this node has added, optionally only those with the label `list`. */
   added(list?: string): PeerId[] {
     return this.#peersWhere(({ lists }) => lists !== null && (list === undefined || lists.includes(list)));
   }
@@ -32,7 +32,7 @@ export class PalTable {
     return this.#peersWhere(hasAddedUs);
   }
 
-  /** The peers that this node has added and that have added it, optionally only those on one list. */
+  /** The peers that this node has added and that have added it, optionally only those with the label `list`. */
   mutuals(list?: string): PeerId[] {
     return this.added(list).filter((peer) => hasAddedUs(this.of(peer)));
   }
@@ -45,14 +45,14 @@ export class PalTable {
     return this.of(peer).lists ?? [];
   }
 
-  /** The labels in use. */
+  /** All labels that the user has given to at least one peer, sorted. */
   lists(): string[] {
     return [...new Set([...this.#records.values()].flatMap(({ lists }) => lists ?? []))].sort();
   }
 
   /**
-   * Whether each added peer acknowledged (`true`) or refused (`false`) the `hey`. Peers that have not answered are
-   * absent.
+   * Whether each added peer acknowledged (`true`) or refused (`false`) the `hey`, the message that says that this node
+   * has added it. Peers that have not answered are absent.
    */
   receipts(): Map<PeerId, boolean> {
     return new Map(
@@ -85,7 +85,8 @@ export class PalTable {
   }
 
   /**
-   * Ensures capacity for a peer. At `bound` people, evicts the oldest peer that neither side has added.
+   * Ensures that the table has room for a record of `peer`. At `bound` people, evicts the least recently active peer
+   * with no friendship in either direction.
    * @returns whether the peer fits, and the evicted peer
    */
   makeRoom(peer: PeerId, bound: number, nowMs: number): { readonly ok: boolean; readonly forgotten?: PeerId } {

@@ -1,6 +1,6 @@
 /**
  * The state machine of the friend graph, after Urbit's `%pals` (test/rules.md#pals): the peers that this node has
- * added, those that have added it, and the gestures that keep both sides in agreement.
+ * added, those that have added it, and the gestures (`hey` and `bye` messages) that keep both sides in agreement.
  *
  * The caller must pass one input at a time to `step`, and perform every effect in order. Each `SetTimer` comes back as
  * `TimerFired`. The records of all `Save` effects go to the constructor at the next start. Sans-I/O.
@@ -17,8 +17,8 @@ import type { Friends } from './pal-table.ts';
 import type { PalRecord, PalsEffect, PalsEvent, PalsInput, PalsNotice, PalsOptions, PalsRefusal } from './types.ts';
 
 /**
- * The part of `maxPals` that strangers can fill. Our choice: a flood of fake peers must leave room for the people whom
- * the user adds.
+ * The fraction of `maxPals` up to which the table accepts unknown peers that add this node. Our choice: a flood of fake
+ * peers must leave room for the people whom the user adds.
  */
 const STRANGERS_SHARE = 3 / 4;
 
@@ -26,7 +26,10 @@ export class PalsCore {
   readonly #options: PalsOptions;
   readonly #table: PalTable;
   readonly #hellos: HelloTracker;
-  /** How often each unacknowledged gesture was sent. Not saved, so retries start quickly again after a restart. */
+  /**
+   * For each peer, how often this node has sent its unacknowledged `hey` or `bye`, for the backoff. Not saved, so
+   * retries start quickly again after a restart.
+   */
   readonly #attempts = new Map<PeerId, number>();
   #effects: PalsEffect[] = [];
   #nowMs = 0;
@@ -115,13 +118,14 @@ export class PalsCore {
     if (from === this.#options.self) return this.#refuse('self');
     const wasReset = this.#wasReset(from, incarnation);
     if (wasReset) this.#onReset(from);
-    // A refusal of `mine` is not reported here. The peer learns the reason when it resends `mine` as a gesture.
+    // `mine` is the peer's last `hey` or `bye`. If it is refused, the peer is not told here, but learns the reason when
+    // it retransmits that gesture on its own.
     if (mine !== null) this.#accept(from, { ...mine, incarnation }, false);
     if (this.#table.has(from) && this.#table.of(from).incarnation !== incarnation)
       this.#table.put(from, { ...this.#table.of(from), incarnation });
     if (wasReset) this.#resendAfterReset(from);
     else this.#compareHeld(from, held);
-    // The peer's hello may arrive before the local `LinkUp`.
+    // The peer's `Hello` may arrive before this node's `LinkUp` input, and then counts as the opening of the link.
     if (!this.#hellos.isOpen(from)) this.#hellos.open(from);
     this.#sendHello(from);
   }
@@ -131,7 +135,7 @@ export class PalsCore {
     return known !== null && known !== incarnation;
   }
 
-  /** The peer lost its data, so its earlier gestures no longer count: test/rules.md#p7. */
+  /** Handles a peer that has lost its data, by forgetting whether it had added this node: test/rules.md#p7. */
   #onReset(peer: PeerId): void {
     const before = this.#table.of(peer);
     this.#table.put(peer, { ...before, theirs: null, receipt: null });
@@ -139,7 +143,7 @@ export class PalsCore {
     if (hasAddedUs(before) || before.lists !== null) this.#notify('reset', peer);
   }
 
-  /** Repeats this node's last gesture to a peer that has lost its data. */
+  /** Sends a new `hey` to a peer that has lost its data, if this node has added it. A dropped peer needs no `bye`. */
   #resendAfterReset(peer: PeerId): void {
     const { lists, mine } = this.#table.of(peer);
     if (lists === null) this.#compareHeld(peer, null);
@@ -147,18 +151,20 @@ export class PalsCore {
   }
 
   /**
-   * Resends this node's last gesture if the peer does not have it. `held`: the `seq` of the gesture that the peer has.
+   * Resends this node's last `hey` or `bye` if the peer does not have it. `held` is the `seq` of the last one that the
+   * peer has from this node.
    */
   #compareHeld(peer: PeerId, held: number | null): void {
     if (!this.#table.has(peer)) return;
     const record = this.#table.of(peer);
     const { mine, lists } = record;
     if (held !== null && held > (mine?.seq ?? -1) && isCredible(held, this.#nowMs)) {
-      // This node was restored from a backup. Its next gesture must outrank those that it has forgotten.
+      // The peer has a newer `hey` or `bye` than this node remembers sending, so this node was restored from a backup.
+      // A new one must outrank the forgotten ones.
       return this.#gesture(peer, lists === null ? 'bye' : 'hey', held);
     }
     if (mine === null) return;
-    // A peer that holds no gesture from this node needs no `bye`.
+    // The peer is up to date if it has this node's last `hey` or `bye`. A peer that has neither needs no `bye`.
     if (held === mine.seq || (held === null && mine.kind === 'bye')) return this.#acknowledged(peer);
     if (mine.acked) this.#table.put(peer, { ...record, receipt: null, mine: { ...mine, acked: false } });
     this.#sendMine(peer);
@@ -185,14 +191,15 @@ export class PalsCore {
   }
 
   /**
-   * Accepts a peer's gesture, or returns why not. `isReset`: the peer has lost its data, so its stored gesture is void.
+   * Stores a peer's `hey` or `bye` (it added or dropped this node), or returns why it is refused. `isReset`: the peer
+   * has lost its data, so the one stored from it before is ignored.
    */
   #accept(from: PeerId, { kind, seq, incarnation }: SentGesture, isReset: boolean): GestureRefusal | undefined {
     if (from === this.#options.self) return 'self';
     const standing = compare(isReset ? null : this.#table.of(from).theirs, { kind, seq }, this.#nowMs);
     if (standing !== 'newer') return standing === 'same' ? undefined : standing;
     if (!this.#table.has(from)) {
-      // A stranger's `bye` changes nothing.
+      // A `bye` from a peer without a record ends no friendship, so it gets no record.
       if (kind === 'bye') return undefined;
       if (!this.#makeRoom(from, Math.ceil(this.#options.maxPals * STRANGERS_SHARE))) return 'full';
     }
@@ -205,7 +212,10 @@ export class PalsCore {
     return undefined;
   }
 
-  /** Creates a new gesture, and retransmits it until the peer acknowledges it. */
+  /**
+   * Tells the peer that this node has added it (`hey`) or dropped it (`bye`), and retransmits that message until the
+   * peer acknowledges it.
+   */
   #gesture(peer: PeerId, kind: Gesture['kind'], last: number | undefined): void {
     this.#table.put(peer, {
       ...this.#table.of(peer),
@@ -219,7 +229,8 @@ export class PalsCore {
   #sendMine(peer: PeerId): void {
     const { mine } = this.#table.of(peer);
     if (mine === null) return;
-    // This node's clock was ahead when it made the gesture. Peers would refuse it, so it is replaced.
+    // This node's clock was far ahead when it timestamped the `hey` or `bye`. The peer would refuse that timestamp, so
+    // a new message replaces it.
     if (!isCredible(mine.seq, this.#nowMs)) return this.#gesture(peer, mine.kind, undefined);
     const attempt = this.#attempts.get(peer) ?? 0;
     this.#attempts.set(peer, attempt + 1);
@@ -243,7 +254,7 @@ export class PalsCore {
     });
   }
 
-  /** Sends the hello, at most once per link. */
+  /** Sends this node's view of the friendship to the peer, as a `Hello`, at most once per link. */
   #sendHello(peer: PeerId): void {
     if (!this.#hellos.take(peer)) return;
     const { mine, theirs } = this.#table.of(peer);
@@ -255,7 +266,10 @@ export class PalsCore {
     this.#effects.push({ type: 'SendHello', to: peer, hello });
   }
 
-  /** Whether another peer fits. At `bound`, evicts the oldest peer that neither side has added. */
+  /**
+   * Whether the table has room for a record of `peer`. At `bound` people, evicts the least recently active peer with no
+   * friendship in either direction.
+   */
   #makeRoom(peer: PeerId, bound: number): boolean {
     const { ok, forgotten } = this.#table.makeRoom(peer, bound, this.#nowMs);
     if (forgotten !== undefined) {

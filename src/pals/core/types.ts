@@ -7,13 +7,16 @@ import type { Gesture, GestureRefusal, Hello, SentGesture } from './gestures.ts'
 export interface PalRecord {
   /** The user's labels for the peer, sorted. `null` if this node has not added the peer. */
   readonly lists: readonly string[] | null;
-  /** Whether the peer acknowledged or refused this node's `hey`. `null` without an answer. */
+  /** Whether the peer acknowledged (`true`) or refused (`false`) being added by this node. `null` without an answer. */
   readonly receipt: boolean | null;
-  /** This node's last gesture to the peer: `hey` if it has added the peer. */
+  /** This node's last friendship message to the peer: `hey` if it has added the peer, `bye` if it has dropped it. */
   readonly mine: (Gesture & { readonly acked: boolean }) | null;
-  /** The peer's last gesture to this node: `hey` if it has added this node. */
+  /** The peer's last friendship message to this node: `hey` if it has added this node, `bye` if it has dropped it. */
   readonly theirs: Gesture | null;
-  /** The last incarnation that the peer sent. See {@link SentGesture}. */
+  /**
+   * The id of the peer's database, as last received. A different id means that the peer has lost its data. See
+   * {@link SentGesture}.
+   */
   readonly incarnation: string | null;
 }
 
@@ -23,8 +26,8 @@ export type PalsInput =
   | { readonly type: 'GestureReceived'; readonly from: PeerId; readonly gesture: SentGesture }
   | { readonly type: 'HelloReceived'; readonly from: PeerId; readonly hello: Hello }
   /**
-   * The answer to this node's gesture `seq`. `refused` has the reason for a refusal; `unreachable` and `overloaded`
-   * mean that the peer did not process the gesture.
+   * The peer's answer to this node's `hey` or `bye` with the timestamp `seq`. `refused` has the reason for a refusal;
+   * `unreachable` and `overloaded` mean that the peer did not process the gesture.
    */
   | { readonly type: 'GestureAnswered'; readonly peer: PeerId; readonly seq: number; readonly refused?: string }
   | { readonly type: 'LinkUp'; readonly peer: PeerId }
@@ -61,10 +64,10 @@ export type PalsEffect =
 
 export interface PalsOptions {
   readonly self: PeerId;
-  /** Identifies this node's directory, in 32 hex digits. */
+  /** The random id of this node's database, in 32 hex digits. A new id tells peers that this node lost its data. */
   readonly incarnation: string;
   readonly random: Random;
-  /** The most people in the table, strangers included. */
+  /** The most people in the friend graph's table, including those whom this node has not added. */
   readonly maxPals: number;
   /** Returns all devices of the person who owns a device. By default, each person has one. */
   readonly devicesOf?: ((peer: PeerId) => readonly PeerId[]) | undefined;
