@@ -1,6 +1,6 @@
 // Puts two friends behind routers of each kind, in network namespaces of their own, and finds out how they are linked:
-// directly, or through a third friend who has an address. Writes the table of docs/guides/nat-traversal.md. Needs Linux, root,
-// iproute2 and nftables.
+// directly, or through a third friend who has an address. Writes the table of docs/guides/nat-traversal.md. Needs
+// Linux, root, iproute2 and nftables.
 //
 //   public network 203.0.113.0/24:    Dan (.10), the routers of Ann (.1) and Bob (.2)
 //   at home 192.168.<1|2>.0/24:       the router (.1), the friend (.2)

@@ -1,4 +1,5 @@
-// Breaks nodes in every way that this project knows, for as long as you say, and writes docs/internals/fault-testing.md:
+// Breaks nodes in every way that this project knows, for as long as you say, and writes
+// docs/internals/fault-testing.md:
 //   npm run holds -- --minutes 60 [--seed 7] [--only kill] [--page docs/internals/fault-testing.md]
 // It fails if something did not hold, and prints the command that does it again. `cases.js` has what happens.
 import { execFile, execFileSync } from 'node:child_process';

@@ -78,7 +78,7 @@ export class MessageStore {
     protocol: GroupProtocol,
     retention: Retention,
     outcome: () => EventOutcome,
-    { saved, contexts, maxSavedBytes, tombstonesChanged: retracted, erased }: Stored,
+    { saved, contexts, maxSavedBytes, tombstonesChanged, erased }: Stored,
   ) {
     [this.#our, this.#log, this.#members, this.#protocol] = [our, log, members, protocol];
     [this.#retention, this.#outcome] = [retention, outcome];
@@ -103,7 +103,7 @@ export class MessageStore {
       read: (list) => protocol.messages.entriesIn(list, contexts),
       save: (list) => {
         this.#save(TOMBSTONES, list);
-        retracted();
+        tombstonesChanged();
       },
       came: (entries) => {
         this.#eraser?.retained(entries, true);

@@ -157,7 +157,7 @@ export class EphemeralMessages {
     return teller;
   }
 
-  #notify(unknown: GroupUpdate): void {
-    this.#port.outcome().updates.push(unknown);
+  #notify(update: GroupUpdate): void {
+    this.#port.outcome().updates.push(update);
   }
 }

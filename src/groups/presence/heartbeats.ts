@@ -90,11 +90,11 @@ export class Heartbeats {
 
   #send(isNew: boolean): Promise<void> {
     const plan = this.presence.next(isNew, this.#port.clock.now());
-    const data = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
+    const sent = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
     // After a heartbeat that announces an arrival, members forget this device's ephemeral state, such as cursors.
     // Listing this device as offline for a moment makes documents resend it.
     if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
-    return data;
+    return sent;
   }
 
   #listOnline(but?: PeerId): void {

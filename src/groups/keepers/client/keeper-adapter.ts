@@ -39,7 +39,7 @@ export class KeeperAdapter {
 
   perform(request: KeeperRequest): void {
     const { keeper } = request;
-    const { our, keepers, runEvent: said, returned, redacted } = this.#port;
+    const { our, keepers, runEvent, returned, redacted } = this.#port;
     if (request.type === 'find') return keepers.find(keeper, request.addresses);
     if (request.type === 'post')
       return keepers.post(keeper, request.post, (refused) => {
@@ -63,14 +63,14 @@ export class KeeperAdapter {
         return this.#ask(shelf, request.chain, (done) =>
           links.ask(keeper, shelf, request.chain, (summary) => {
             done();
-            said((keeperSync, nowMs) => keeperSync.summarized(shelf, request.chain, summary, nowMs));
+            runEvent((keeperSync, nowMs) => keeperSync.summarized(shelf, request.chain, summary, nowMs));
           }),
         );
       case 'read':
         return this.#ask(shelf, request.chain, (done) =>
           links.read(keeper, shelf, request.chain, request.after, (items, last) => {
             done();
-            said((keeperSync, nowMs) => {
+            runEvent((keeperSync, nowMs) => {
               for (const item of items) keeperSync.item(shelf, request.chain, item, nowMs);
               keeperSync.ended(shelf, request.chain, last, nowMs);
             });
@@ -78,7 +78,7 @@ export class KeeperAdapter {
         );
       case 'put':
         return links.put(keeper, request.put, (refused) =>
-          said((keeperSync, nowMs) => keeperSync.answered(shelf, request.put.chain, refused, nowMs)),
+          runEvent((keeperSync, nowMs) => keeperSync.answered(shelf, request.put.chain, refused, nowMs)),
         );
     }
   }
@@ -96,7 +96,7 @@ export class KeeperAdapter {
   }
 
   #follow(keeper: PeerId, shelf: string, isInside: boolean): void {
-    const { our, keepers, members, runEvent: said } = this.#port;
+    const { our, keepers, members, runEvent } = this.#port;
     this.#followed.get(shelf)?.();
     if (isInside) this.#inside.add(shelf);
     if (keeper === our) {
@@ -104,17 +104,17 @@ export class KeeperAdapter {
       this.membersChanged();
     }
     const end = (isInside ? members : keepers).follow(keeper, shelf, {
-      linked: () => said((keeperSync) => keeperSync.linked(shelf)),
+      linked: () => runEvent((keeperSync) => keeperSync.linked(shelf)),
       receivedState: (state) => {
         if (state.addresses !== undefined) this.#port.introduced(keeper, state.addresses);
-        said((keeperSync, nowMs) => keeperSync.receivedState(shelf, state, nowMs));
+        runEvent((keeperSync, nowMs) => keeperSync.receivedState(shelf, state, nowMs));
       },
       lost: () => {
         // The open requests for this store will never be answered.
         for (const [endOne, on] of this.#asked) if (on.shelf === shelf && this.#asked.delete(endOne)) endOne();
-        said((keeperSync) => keeperSync.lost(shelf));
+        runEvent((keeperSync) => keeperSync.lost(shelf));
       },
-      refused: () => said((keeperSync) => keeperSync.refused(shelf)),
+      refused: () => runEvent((keeperSync) => keeperSync.refused(shelf)),
     });
     this.#followed.set(shelf, () => {
       end();

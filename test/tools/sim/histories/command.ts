@@ -1,4 +1,6 @@
-/** `node scripts/histories.js`: runs ranges of seeds in several processes, and sums up. See docs/internals/simulator.md. */
+/**
+ * `node scripts/histories.js`: runs ranges of seeds in several processes, and sums up. See docs/internals/simulator.md.
+ */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
