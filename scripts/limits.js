@@ -21,8 +21,8 @@ const ELSEWHERE = {
     'Messages that a device repairs after it ran on an old copy of its directory':
       'groups/messages/forks.ts MAX_COMPARED',
     'Schemas that look alike and share one object of a group': 'groups/api/schema-facades.ts MAX_SCHEMAS',
-    'Groups that were left offline, and whose goodbye waits': 'groups/invites/directory-agent.ts MAX_PENDING_LEAVES',
-    'Groups that were left, and whose goodbye a device remembers': 'groups/invites/directory-agent.ts MAX_PASTS',
+    'Groups that were left offline, and whose goodbye waits': 'groups/invites/group-registry-agent.ts MAX_PENDING_LEAVES',
+    'Groups that were left, and whose goodbye a device remembers': 'groups/invites/group-registry-agent.ts MAX_PASTS',
     'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
     'One value in a document. A larger one stays on its device.': 'integrations/yjs/shared-document.ts MAX_VALUE_BYTES',
     'One difference of a `Replica`': 'groups/sync/replicas.ts MAX_PACKED_BYTES',
@@ -67,7 +67,7 @@ const ELSEWHERE = {
   },
   'Names and data': {
     'The name of a person, a group, a topic, an agent, a mark or a label': 'marks/names.ts MAX_NAME_BYTES',
-    'Labels of one friend': 'pals/core/lists.ts MAX_LISTS_PER_PAL',
+    'Labels of one friend': 'pals/core/labels.ts MAX_LISTS_PER_PAL',
     'Levels of nesting in data. A message in a group has one less, and a status two less.':
       'marks/payload-format.ts MAX_DEPTH',
     'Values of one depth that are tested one by one for whether a schema needs them':
@@ -146,11 +146,11 @@ const ELSEWHERE = {
     'Documents of other members that a device holds without opening them':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Traffic for the redactions of one group at one keeper, in a burst':
-      'groups/keepers/redaction/uploads.ts BURST_BYTES',
-    'Traffic for redactions an hour, after that': 'groups/keepers/redaction/uploads.ts HOURLY_BYTES',
+      'groups/keepers/redaction/upload-index.ts BURST_BYTES',
+    'Traffic for redactions an hour, after that': 'groups/keepers/redaction/upload-index.ts HOURLY_BYTES',
     'Spans of its uploads that a device can redact. Past it, it forgets the oldest.':
-      'groups/keepers/redaction/uploads.ts MAX_SPANS',
-    'Items in one such span': 'groups/keepers/redaction/uploads.ts SPAN_ITEMS',
+      'groups/keepers/redaction/upload-index.ts MAX_SPANS',
+    'Items in one such span': 'groups/keepers/redaction/upload-index.ts SPAN_ITEMS',
   },
   'Node, command and page': {
     'Difference between the clocks of two nodes': 'transport/channel/certificate.ts CLOCK_TOLERANCE_MS',

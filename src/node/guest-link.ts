@@ -5,7 +5,7 @@
  */
 import type { Observable } from 'rxjs';
 import { topicOf as topicOfGroup } from '../groups/keys/credentials.ts';
-import type { SavedGroup } from '../groups/invites/directory-agent.ts';
+import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
 import { topicOf } from '../runtime/host/open-broadcasts.ts';
 import type { NodeEvent } from '../network/peers/events.ts';
 import type { Peers } from '../network/peers/peers.ts';

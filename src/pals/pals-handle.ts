@@ -5,7 +5,7 @@ import { HearsayError } from '../base/errors.ts';
 import { peerId } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
 import { MAX_NAME_BYTES } from '../marks/names.ts';
-import { badList } from './core/lists.ts';
+import { badList } from './core/labels.ts';
 import type { PalsEvent } from './core/types.ts';
 import type { InviteOptions, Invites } from './invites.ts';
 import type { PalsPort } from './pals-port.ts';

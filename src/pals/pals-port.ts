@@ -4,7 +4,7 @@ import type { MarkedData } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { MAX_BLOCKED } from './block-list.ts';
-import { MAX_LISTS_PER_PAL } from './core/lists.ts';
+import { MAX_LISTS_PER_PAL } from './core/labels.ts';
 import { COMMAND } from './messages.ts';
 import type { PalsCommand } from './messages.ts';
 

@@ -8,7 +8,7 @@ import { folderNameOf } from '../files/group-files.ts';
 import { chunksIn, HashList } from '../files/source-reader.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SavedView } from '../../runtime/broadcast/saved-view.ts';
-import { Blocks } from '../messages/blocks.ts';
+import { Blocks } from '../messages/storage-blocks.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import { FileIndex } from './file-index.ts';
 import { MessageLog } from '../messages/log.ts';

@@ -33,7 +33,7 @@ import { logReplica, membershipReplicas, secretsReplica } from '../sync/replicas
 import { TOMBSTONES } from '../messages/tombstones.ts';
 import { LAST_EPHEMERAL, NEXT_NUMBER, restore } from './saved-group.ts';
 import { hasValidSignature, Keyring, signed } from '../keys/group-crypto.ts';
-import { SharedData } from '../sync/shared-data.ts';
+import { SharedData } from '../sync/app-replicas.ts';
 import type { Replica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { ANNOUNCED_KEEPERS, AnnouncedKeepers } from '../keepers/client/announced-keepers.ts';
 

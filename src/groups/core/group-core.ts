@@ -24,7 +24,7 @@ import type { HeartbeatPlan } from '../presence/presence.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import type { CoreRoles } from '../roles/core-roles.ts';
 import { APP_VALUES } from './saved-group.ts';
-import { SHARED } from '../sync/shared-data.ts';
+import { SHARED } from '../sync/app-replicas.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
 /**
@@ -232,7 +232,7 @@ export class GroupCore {
     this.membership.announceUpgrade();
   }
 
-  // The app's replicas: see `shared-data.ts`.
+  // The app's replicas: see `app-replicas.ts`.
 
   share(replicas: ReadonlyMap<string, Replica>): void {
     this.#parts.shared.share(replicas);

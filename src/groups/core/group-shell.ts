@@ -21,7 +21,7 @@ import { BatchedCommands } from './batched-commands.ts';
 import type { CommitCallback } from './batched-commands.ts';
 import { isBelow, topicOf, versionOf } from '../keys/credentials.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
-import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import { GroupCore } from './group-core.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';

@@ -19,7 +19,7 @@ import type { HeartbeatPlan } from '../presence/presence.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { NEXT_NUMBER } from './saved-group.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
-import type { SharedData } from '../sync/shared-data.ts';
+import type { SharedData } from '../sync/app-replicas.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 
 export interface LocalAuthorPort {

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import { PROTOCOL_V2 } from '../keys/credentials.ts';
-import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { RunningAgent } from '../invites/running-agent.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { memberHash } from '../../pals/invite-table.ts';
@@ -21,7 +21,7 @@ import type { MeCommand } from './me-agent.ts';
 import type { Device } from './me.ts';
 import { MyDevices } from './my-devices.ts';
 import type { MyDevicesPort } from './my-devices.ts';
-import { MyTrust } from './my-trust.ts';
+import { MyTrust } from './blocks-and-configs.ts';
 
 const loadBackups = /* @__PURE__ */ lazily(() => import('./backup/backup.ts'));
 

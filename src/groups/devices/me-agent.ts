@@ -6,7 +6,7 @@ import { fact, forget, refuse, save } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect } from '../../base/agent.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import { NEWEST_PROTOCOL, PROTOCOL_V2 } from '../keys/credentials.ts';
-import { decodeName } from '../invites/directory-agent.ts';
+import { decodeName } from '../invites/group-registry-agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 export const ME = 'hearsay/me';
@@ -21,7 +21,7 @@ export const LINK_MS: number = 60 * 60 * 1000;
 export const FRIEND = 'friend/';
 
 /**
- * The storage key prefixes of the blocks and app configs that `my-trust.ts` replicates: `TRUST` covers both, and
+ * The storage key prefixes of the blocks and app configs that `blocks-and-configs.ts` replicates: `TRUST` covers both, and
  * `APP_TRUST` only the app configs.
  */
 export const TRUST = 'trust/';

@@ -10,7 +10,7 @@ import { optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { facadeOf } from '../../base/util/facade.ts';
-import type { SavedGroup } from '../invites/directory-agent.ts';
+import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { RunningAgent } from '../invites/running-agent.ts';
 import type { GroupsPort } from '../groups.ts';
 import type { PeerId } from '../../base/ids.ts';

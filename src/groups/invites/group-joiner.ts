@@ -2,8 +2,8 @@
 import { HearsayError } from '../../base/errors.ts';
 import { isName } from '../../marks/names.ts';
 import { credentialsOf, idOfGroup, versionOf } from '../keys/credentials.ts';
-import type { GroupWelcome } from './directory-agent.ts';
-import type { Directory } from './directory.ts';
+import type { GroupWelcome } from './group-registry-agent.ts';
+import type { Directory } from './group-registry.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { JoinRoute } from './inviter-client.ts';
 import type { AnyHandle } from '../lifecycle/open-groups.ts';

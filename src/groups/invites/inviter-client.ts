@@ -19,9 +19,9 @@ import type { Invites } from '../../pals/invites.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 import { after } from '../api/timer.ts';
 import { isSpoken } from '../keys/credentials.ts';
-import { groupPath, welcomePath } from './directory-agent.ts';
-import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './directory-agent.ts';
-import type { Directory } from './directory.ts';
+import { groupPath, welcomePath } from './group-registry-agent.ts';
+import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './group-registry-agent.ts';
+import type { Directory } from './group-registry.ts';
 import { SECRET_BYTES } from '../keys/group-crypto.ts';
 
 export interface InviterPort {

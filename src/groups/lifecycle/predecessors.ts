@@ -4,8 +4,8 @@
  */
 import { copyGroup } from './copy-group.ts';
 import { topicOf } from '../keys/credentials.ts';
-import type { Predecessor } from '../invites/directory-agent.ts';
-import type { Directory } from '../invites/directory.ts';
+import type { Predecessor } from '../invites/group-registry-agent.ts';
+import type { Directory } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { bridgeToSuccessor } from './upgrade-bridge.ts';
 import type { AnyHandle } from './open-groups.ts';

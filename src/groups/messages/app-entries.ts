@@ -7,7 +7,7 @@ import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { AppLog } from './app-log.ts';
-import { numbersOf } from './blocks.ts';
+import { numbersOf } from './storage-blocks.ts';
 import { lowerBound } from './sorted-entries.ts';
 import type { Entry, MessageLog, MessageFields } from './log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';

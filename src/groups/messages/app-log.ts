@@ -6,7 +6,7 @@
  * previous app entry, and a named entry that is not stored is a hole.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { BLOCK } from './blocks.ts';
+import { BLOCK } from './storage-blocks.ts';
 import { lowerBound, withNumber } from './sorted-entries.ts';
 
 /** An app entry is encoded as an edit of a message whose id has this prefix. No real message has such an id. */

@@ -9,7 +9,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { maxBy } from '../../base/util/largest-owner.ts';
 import { AppLog, isOfApp } from './app-log.ts';
 import type { ClosedBlock } from './app-log.ts';
-import { BLOCK } from './blocks.ts';
+import { BLOCK } from './storage-blocks.ts';
 import { merged, lowerBound, withNumber } from './sorted-entries.ts';
 
 /** An edit or a take-back of an earlier message of the same person. */
@@ -448,7 +448,7 @@ export class MessageLog {
 
   /**
    * The messages that a member with this summary lacks, oldest first for each author. The result has as many as fit
-   * `maxBytes`, and at least one. If it is cut short, it ends with a whole storage block (`blocks.ts`) where that keeps
+   * `maxBytes`, and at least one. If it is cut short, it ends with a whole storage block where that keeps
    * at least half of the messages, so that the receiver can save them as blocks at once.
    * @param isLegacy omits the messages that release 8aa7245 cannot read
    */

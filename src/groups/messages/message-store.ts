@@ -6,7 +6,7 @@ import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { AppEntries } from './app-entries.ts';
 import { isOfApp } from './app-log.ts';
-import { Blocks } from './blocks.ts';
+import { Blocks } from './storage-blocks.ts';
 import type { Eraser } from './erasure/eraser.ts';
 import { brokenKey } from './forks.ts';
 import { floorKey } from './log.ts';

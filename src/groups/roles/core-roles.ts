@@ -8,7 +8,7 @@ import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/updates.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
-import { VoidFilter } from './void-filter.ts';
+import { VoidFilter } from './void-entry-filter.ts';
 import { VoidQuota } from './void-quota.ts';
 import { voidRangesOf } from './void-ranges.ts';
 

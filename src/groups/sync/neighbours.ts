@@ -22,7 +22,7 @@ import { Packets } from './packets.ts';
 import type { GroupProtocol } from '../protocol.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
-import { SHARED } from './shared-data.ts';
+import { SHARED } from './app-replicas.ts';
 import { AntiEntropy } from './anti-entropy.ts';
 import type { SyncMessage, AntiEntropyPort } from './anti-entropy.ts';
 import { listOf, syncMessagesOf } from '../messages/wire.ts';

@@ -12,7 +12,7 @@ import { AgentRun } from './agent-run.ts';
 import { AppChannel, notInGroups, TASK_WIRE } from './app-channel.ts';
 import type { GroupRun, Receipt, Task } from './app-channel.ts';
 import { ObjectRun } from './object-run.ts';
-import { unloggedRun } from './unlogged-object.ts';
+import { unloggedRun } from './object-without-replay.ts';
 
 /** The most tasks in the agent's queue at once, so that pokes are not starved (our choice: the events of one turn). */
 const MAX_QUEUED_TASKS = 256;

@@ -5,7 +5,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
 import { IndexedDbLevel } from '../../base/platform/indexed-db-level.ts';
-import { JournalLevel } from '../journal/journal-level.ts';
+import { JournalLevel } from '../journal/journal-in-database.ts';
 import { rootCause, VIEW } from './database.ts';
 import type { Database } from './database.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';

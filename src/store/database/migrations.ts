@@ -91,7 +91,7 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
  * earlier release would not find the converted data, and so must refuse the directory.
  *
  * 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain.ts). 4 to 5: a group's
- * older messages are stored in blocks (src/groups/messages/blocks.ts).
+ * older messages are stored in blocks (src/groups/messages/storage-blocks.ts).
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;

@@ -6,7 +6,7 @@ import { openDir, recoveryOf } from '#database';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { readHex, writeHex } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { JournalLevel } from '../journal/journal-level.ts';
+import { JournalLevel } from '../journal/journal-in-database.ts';
 import { SOURCES_SECRET_BYTES } from '../seen/source-tags.ts';
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './database.ts';
 import type { AnyLevel, Database } from './database.ts';

@@ -13,8 +13,8 @@ import { dial, holePunch } from './endpoint.ts';
 import { loadNative, openNative } from './native.ts';
 import { firstStunServer } from './stun-server.ts';
 import { StunResponder } from './stun.ts';
-import { UdpPort } from './udp-port.ts';
-import type { InboundHandlers } from './udp-port.ts';
+import { UdpPort } from './udp-multiplexer.ts';
+import type { InboundHandlers } from './udp-multiplexer.ts';
 import { UdpSockets } from './udp-sockets.ts';
 
 // Loaded on demand: few nodes listen for WebRTC, and the code of P-256 is large.

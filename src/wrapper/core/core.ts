@@ -3,7 +3,7 @@
  * tell, and which rumors to deliver, forward, pass and remember. It follows test/rules.md#gossip. Payloads, hashes, the
  * clock and the RNG come from outside.
  *
- * Subscriptions are in audience.ts, the watches of the local pals and overlay in local-watches.ts, decisions about
+ * Subscriptions are in audience.ts, the watches of the local pals and overlay in peer-sources.ts, decisions about
  * rumors in rumor-policy.ts, and passing in proxy-passing.ts. `src/runtime/exchange` moves rumors between nodes.
  *
  * The caller must perform all effects in order. It must also validate an agent's output (`configChange`, the marks)
@@ -19,7 +19,7 @@ import { Audience } from './audience.ts';
 import type { Refusal } from './known-peers.ts';
 import { Context } from './context.ts';
 import type { HeldRoute } from './held-rumors.ts';
-import { LocalWatches } from './local-watches.ts';
+import { LocalWatches } from './peer-sources.ts';
 import type { GossipEffect, Input, Timer, Verdict } from './messages.ts';
 import { ProxyPassing } from './proxy-passing.ts';
 import type { RestoredRumor } from './proxy-passing.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import { implementationOf } from '../../../src/base/util/facade.ts';
-import { GROUPS } from '../../../src/groups/invites/directory-agent.ts';
+import { GROUPS } from '../../../src/groups/invites/group-registry-agent.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { FILE } from '../../../src/groups/core/group-shell.ts';
 import type { GroupShell } from '../../../src/groups/core/group-shell.ts';

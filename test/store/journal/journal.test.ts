@@ -8,7 +8,7 @@ import type { AnyLevel } from '../../../src/store/database/database.ts';
 import { segmentPlanOf } from '../../../src/store/journal/journal.ts';
 import type { Journal } from '../../../src/store/journal/journal.ts';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
-import { JournalLevel } from '../../../src/store/journal/journal-level.ts';
+import { JournalLevel } from '../../../src/store/journal/journal-in-database.ts';
 import { gapMarkerOf } from '../../../src/store/journal/record.ts';
 import type { JournalRecord, JournalVisitor } from '../../../src/store/journal/record.ts';
 

@@ -5,8 +5,8 @@
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../../attachments/backed-up-files.ts';
 import { credentialsOf, idOfGroup, isAboveV2, NEWEST_PROTOCOL, topicOf, versionOf } from '../../keys/credentials.ts';
-import { PENDING_LEAVE, GROUPS } from '../../invites/directory-agent.ts';
-import type { SavedGroup } from '../../invites/directory-agent.ts';
+import { PENDING_LEAVE, GROUPS } from '../../invites/group-registry-agent.ts';
+import type { SavedGroup } from '../../invites/group-registry-agent.ts';
 import { isRecord } from '../../group-chunk.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';

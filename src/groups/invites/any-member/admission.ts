@@ -10,7 +10,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/names.ts';
 import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../../keys/credentials.ts';
-import type { SavedGroup } from '../directory-agent.ts';
+import type { SavedGroup } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { AnyHandle } from '../../lifecycle/open-groups.ts';
 import { refusalOf } from '../../api/refusal-errors.ts';

@@ -15,7 +15,7 @@ import { isAddress, isDialable, parseAddress } from '../../../transport/address/
 import { identityFromSeed, peerIdOf } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { isSpoken } from '../../keys/credentials.ts';
-import type { PeerContact } from '../directory-agent.ts';
+import type { PeerContact } from '../group-registry-agent.ts';
 import { bytesOf } from './link-statements.ts';
 
 export interface GroupPart {

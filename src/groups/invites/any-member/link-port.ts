@@ -1,7 +1,7 @@
 /** The parts of a node that any-member links need, and the messages between a newcomer and a member. Types only. */
 import type { PeerId } from '../../../base/ids.ts';
-import type { InvitedTo, GroupWelcome } from '../directory-agent.ts';
-import type { Directory } from '../directory.ts';
+import type { InvitedTo, GroupWelcome } from '../group-registry-agent.ts';
+import type { Directory } from '../group-registry.ts';
 import type { InviterPort } from '../inviter-client.ts';
 import type { RunningGroups } from '../../lifecycle/running-groups.ts';
 

@@ -12,7 +12,7 @@ import { INVITE_LIFE_MS } from '../../../pals/invite-link.ts';
 import { expectCount } from '../../../pals/invites.ts';
 import { TOKEN_BYTES } from '../../../pals/messages.ts';
 import { idOfGroup } from '../../keys/credentials.ts';
-import type { PeerContact } from '../directory-agent.ts';
+import type { PeerContact } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { LinkOptions } from '../../api/handle-port.ts';
 import type { AnyHandle } from '../../lifecycle/open-groups.ts';

@@ -15,7 +15,7 @@ import type { KeeperSync } from './keeper-sync.ts';
 import { KeyDistribution } from '../../keys/key-distribution.ts';
 import type { GroupUpdate } from '../../core/updates.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
-import type { Redacted, Redaction, Uploads } from '../redaction/uploads.ts';
+import type { Redacted, Redaction, Uploads } from '../redaction/upload-index.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
 import type { Keyring } from '../../keys/group-crypto.ts';
 import type { ChainCursor } from './store-state.ts';

@@ -6,7 +6,7 @@ import type { KeeperStoreLinks } from './store-links.ts';
 import type { KeeperRequest } from './group-keepers.ts';
 import { keeperCode$ } from './keeper-loader.ts';
 import type { KeeperSync } from './keeper-sync.ts';
-import type { Redacted, Redaction } from '../redaction/uploads.ts';
+import type { Redacted, Redaction } from '../redaction/upload-index.ts';
 
 export interface KeeperAdapterPort {
   readonly our: PeerId;

@@ -3,4 +3,4 @@ export { FormerKeepers } from './former-keepers.ts';
 export { KeeperSync } from './keeper-sync.ts';
 export { KeeperFiles } from '../../attachments/keeper-files.ts';
 export { redact } from '../redaction/redact.ts';
-export { Uploads } from '../redaction/uploads.ts';
+export { Uploads } from '../redaction/upload-index.ts';

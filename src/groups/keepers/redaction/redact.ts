@@ -11,7 +11,7 @@ import { chainWith } from '../../keys/keeper-store-keys.ts';
 import { blanked } from './delta-blanking.ts';
 import { openOwn, sealOwn } from './own-items.ts';
 import type { OwnItem } from './own-items.ts';
-import type { Redacted, Redaction } from './uploads.ts';
+import type { Redacted, Redaction } from './upload-index.ts';
 
 type Links = Pick<KeeperLinks, 'read' | 'poke'>;
 
@@ -73,7 +73,7 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
       if (own === undefined || content === undefined) continue;
       const [index = 0, of = 0] = content;
       const first = number - index;
-      // A delta that begins outside this range belongs to another span of the upload index (`uploads.ts`), whose
+      // A delta that begins outside this range belongs to another span of the upload index, whose
       // redaction reads all of its parts.
       if (first < from || first > job.lastFirst) continue;
       deltas.set(first, [...(deltas.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);

@@ -10,7 +10,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/keep-newest.ts';
-import { v1NameOf } from '../../../marks/v1-names.ts';
+import { v1NameOf } from '../../../marks/v1-display-names.ts';
 import type { Member } from '../membership-log.ts';
 
 export type V1Statement =

@@ -1,3 +1,3 @@
 /** The code-splitting entry for a node that listens. Most pages do not. */
-export { listenAt, listenOnPersistentPort } from '../links/persistent-port.ts';
+export { listenAt, listenOnPersistentPort } from '../links/saved-listen-port.ts';
 export { PortMappings } from './port-mappings.ts';

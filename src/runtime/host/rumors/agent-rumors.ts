@@ -25,7 +25,7 @@ import { ExchangePort } from './exchange-port.ts';
 import type { AgentRumorsPort } from './exchange-port.ts';
 import { DisconnectedSubscribers } from './disconnected-subscribers.ts';
 import { AckBarrier } from './ack-barrier.ts';
-import { readLog } from './read-log.ts';
+import { readLog } from './recover-exchange.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
 

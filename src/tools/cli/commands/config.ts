@@ -10,7 +10,7 @@ import type { GossipConfig } from '../../../wrapper/config.ts';
 import { homeDirOption, jsonOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask } from '../control-client.ts';
-import { UP } from '../../../node/control/port.ts';
+import { UP } from '../../../node/control/control-port.ts';
 import type { ConfigTarget } from '../../../node/control/protocol.ts';
 import { print, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';

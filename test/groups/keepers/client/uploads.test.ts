@@ -5,8 +5,8 @@ import { readItem, writeItem } from '../../../../src/groups/keepers/client/chain
 import { DETACHED_MESSAGES } from '../../../../src/groups/messages/erasure/detached-messages.ts';
 import { redact } from '../../../../src/groups/keepers/redaction/redact.ts';
 import { unwrap } from '../../../../src/groups/keepers/redaction/replaceable-item.ts';
-import { Uploads } from '../../../../src/groups/keepers/redaction/uploads.ts';
-import type { Redaction } from '../../../../src/groups/keepers/redaction/uploads.ts';
+import { Uploads } from '../../../../src/groups/keepers/redaction/upload-index.ts';
+import type { Redaction } from '../../../../src/groups/keepers/redaction/upload-index.ts';
 import { UNREDACTED } from '../../../../src/groups/core/saved-group.ts';
 import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';

@@ -1,7 +1,7 @@
 /** Erasure in the cores of a v3 group: saved values, anti-entropy, and entries that a changed client gives. */
 import { expect, test } from '@jest/globals';
 import { concat } from '../../../../src/base/util/concat.ts';
-import { BLOCK } from '../../../../src/groups/messages/blocks.ts';
+import { BLOCK } from '../../../../src/groups/messages/storage-blocks.ts';
 import { contextOf } from '../../../../src/groups/keys/credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-messages.ts';
 import { idOf } from '../../../../src/groups/messages/log.ts';

@@ -1,6 +1,6 @@
 /** The interface through which the control socket uses its node. */
 import type { App } from '../app.ts';
-import type { SavedGroup } from '../../groups/invites/directory-agent.ts';
+import type { SavedGroup } from '../../groups/invites/group-registry-agent.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { PalLinkStatus } from '../../network/peers/connections/pal-status.ts';
 import type { HearsayNode } from '../hearsay-node.ts';

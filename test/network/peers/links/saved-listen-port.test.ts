@@ -1,6 +1,6 @@
 /** A node keeps the port that it once chose. */
 import { expect, test } from '@jest/globals';
-import { listenAt, listenOnPersistentPort } from '../../../../src/network/peers/links/persistent-port.ts';
+import { listenAt, listenOnPersistentPort } from '../../../../src/network/peers/links/saved-listen-port.ts';
 
 /** A computer that gives 5000 to whoever wants any port. */
 function computer(...busy: number[]) {

@@ -10,7 +10,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Invites } from '../../pals/invites.ts';
 import { isAboveV2 } from '../keys/credentials.ts';
-import { ANSWERS_PATH, directoryAgent, GROUPS } from './directory-agent.ts';
+import { ANSWERS_PATH, directoryAgent, GROUPS } from './group-registry-agent.ts';
 import type {
   DirectoryAnswer,
   Attempts,
@@ -19,7 +19,7 @@ import type {
   GroupChange,
   SavedPendingLeave,
   SavedGroup,
-} from './directory-agent.ts';
+} from './group-registry-agent.ts';
 import type { RunningAgent } from './running-agent.ts';
 
 export interface DirectoryHost {
