@@ -1,4 +1,4 @@
-/** Passing through the wrapper: see test/rules.md#passing. The core's decisions are in core/passing.test.ts. */
+/** Passing through the wrapper: see test/rules.md#passing. The core's decisions are in core/proxy-passing.test.ts. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { poke, save, wait } from '../../src/base/agent.ts';

@@ -33,7 +33,7 @@ export interface DeviceWelcome extends GroupCredentials {
   readonly person: PeerId;
   /** The user's name. */
   readonly name: string;
-  /** Blocks and configs, as in src/groups/devices/blocks-and-configs.ts. Release 9ff840f neither sends nor reads them. */
+  /** Blocks and configs, as in `blocks-and-configs.ts`. Release 9ff840f neither sends nor reads them. */
   readonly trust?: unknown;
 }
 
