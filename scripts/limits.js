@@ -10,7 +10,8 @@ const ELSEWHERE = {
     'Messages that a device stores by default': 'groups/api/group-options.ts DEFAULT_RETENTION.messages',
     'Bytes of those messages, by default': 'groups/api/group-options.ts DEFAULT_RETENTION.bytes',
     'One message': 'base/limits.ts HARD_MAX_PAYLOAD_BYTES',
-    'One ephemeral message, with its signature and encryption': 'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
+    'One ephemeral message, with its signature and encryption, by default (`maxPayloadBytes`)':
+      'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
     'Overhead of a status of `show`, within that size': 'groups/presence/own-status.ts HEARTBEAT_BYTES',
     'Ephemeral messages in a burst': 'groups/presence/ephemeral-limiter.ts BURST',
     'Ephemeral messages a second, after that': 'groups/presence/ephemeral-limiter.ts PER_SECOND',
