@@ -103,8 +103,8 @@ export interface Bowl {
   /** For wrappers: looks a rumor up in the node's seen-set. The set is in RAM, so a lookup is cheap. */
   readonly seen: (id: RumorId) => Seen | undefined;
   /**
-   * For wrappers: the peers that sent a rumor to this node, or announced its id. The node remembers these peers for
-   * about two minutes.
+   * For wrappers: the peers that sent a rumor to this node, or announced its id. Under a `relay` effect with
+   * `isDiscreet`, the node forgets them after two to four minutes.
    */
   readonly tellers: (id: RumorId) => readonly PeerId[];
   /**

@@ -65,7 +65,7 @@ export interface Message<T = unknown> {
   readonly edited?: true;
   /**
    * Delivery receipts, on your own messages: the ids of the people who have the message, as far as this device knows.
-   * Absent in large groups.
+   * Incomplete in groups of more than 16 devices.
    */
   readonly reached?: readonly PeerId[];
 }
@@ -226,9 +226,9 @@ export interface Group<T = unknown> extends AsyncDisposable {
   edit(id: string, data: T): Promise<void>;
   /**
    * Takes back one of your own messages. It leaves everybody's {@link history} for good, whatever edit follows. Members
-   * and keepers erase its content and that of its edits, unless it was sent under group protocol v1 or v2: see "Take a
-   * message back" in docs/reference/groups.md. Throws as {@link edit} does, but works for a reader, and for a message
-   * that this device has pruned. Resolves once the take-back is on disk and the message's files are deleted.
+   * and keepers erase its content and that of its edits, unless it was sent under group protocol v1 or v2: see
+   * docs/guides/invites-and-removal.md. Throws as {@link edit} does, but works for a reader, and for a message that
+   * this device has pruned. Resolves once the take-back is on disk and the message's files are deleted.
    */
   takeBack(id: string): Promise<void>;
   /** Every message once, yours included: first the stored ones, oldest first, then each new one. */

@@ -1,6 +1,6 @@
 /**
  * Replicates the user's blocks and app configs across their devices. Each device saves the merged registers of
- * src/base/register-crdt.ts, and copies them to the device map under the same keys. So a setting outlives its entry in the
+ * `register-crdt.ts`, and copies them to the device map under the same keys. So a setting outlives its entry in the
  * map, and the device that wrote it. Apps read their registers when they start, and after each change.
  */
 import type { AgentEvent } from '../../base/agent.ts';

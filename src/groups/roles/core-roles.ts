@@ -1,6 +1,6 @@
 /**
- * The part of a group's core that enforces roles (docs/roles.md). It reports changes of roles, and keeps readers from
- * writing. `role-changes.ts` builds this device's own changes on it.
+ * The part of a group's core that enforces roles (docs/guides/roles.md). It reports changes of roles, and keeps
+ * readers from writing. `role-changes.ts` builds this device's own changes on it.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog, MessageFields } from '../messages/log.ts';

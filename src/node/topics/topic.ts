@@ -1,5 +1,5 @@
 /**
- * The public types of topics: `node.join` broadcasts bytes to everybody who joins the same name. See docs/topics.md.
+ * The public types of topics: `node.join` broadcasts bytes to everybody who joins the same name.
  */
 import type { Observable } from 'rxjs';
 import type { Publication } from '../../base/agent.ts';

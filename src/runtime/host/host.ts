@@ -1,6 +1,6 @@
 /**
  * The agent runtime, modelled on Urbit's Gall: runs all agents and broadcasts of a node, and routes pokes, watches and
- * facts between them, the app and peers. See docs/agents.md.
+ * facts between them, the app and peers. See docs/reference/agents.md.
  */
 import type { Agent, Sign } from '../../base/agent.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
