@@ -12,7 +12,7 @@ export interface CommonOptions {
   readonly json?: true;
 }
 
-/** Parses any number. The caller checks the range. */
+/** Parses an option's value as a number of any size. The command that uses the option checks the range. */
 export function parseNumber(text: string): number {
   const value = text.trim() === '' ? NaN : Number(text);
   if (Number.isNaN(value)) throw new InvalidArgumentError('Expected a number.');

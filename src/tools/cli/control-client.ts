@@ -7,7 +7,10 @@ import { HOME } from './arguments.ts';
 import { controlPath, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
 import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
 
-/** The timeout of a request. The slowest one, redeeming an invite, can wait twice for up to 60 s. */
+/**
+ * The timeout of a request on the control socket. The slowest request, redeeming an invite, can wait twice for up to 60
+ * s.
+ */
 const ANSWER_TIMEOUT_MS = 130_000;
 
 /**
@@ -44,7 +47,7 @@ export function follow(dir: string, request: ControlRequest): Observable<unknown
   return new Observable((subscriber) => {
     const socket = connect(controlPath(dir), () => socket.write(`${JSON.stringify(request)}\n`)).setEncoding('utf8');
     const line: string[] = [];
-    // `readline` would also split at U+2028, which a peer's text may contain.
+    // Split lines by hand, because `readline` would also split at U+2028, which a peer's text may contain.
     socket.on('data', (text: string) => {
       for (const [i, part] of text.split('\n').entries()) {
         if (i > 0) emitReply(subscriber, line.splice(0).join(''));

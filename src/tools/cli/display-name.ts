@@ -4,11 +4,11 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 
 export async function readName(dir: string): Promise<string> {
-  // An editor may have saved the file, with a byte order mark and a final newline.
+  // Trim the name, because an editor may have saved the file with a byte order mark and a final newline.
   return readFile(join(dir, 'name'), 'utf8').then((text) => text.trim() || userName(), userName);
 }
 
-/** Call this after the node has started, so that the node has validated the name. */
+/** Saves the display name. Call this after the node has started, so that the node has validated the name. */
 export async function saveName(dir: string, name: string | undefined): Promise<void> {
   if (name !== undefined) await writeFile(join(dir, 'name'), name);
 }

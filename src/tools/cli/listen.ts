@@ -11,7 +11,7 @@ export const MAX_PORT = 65_535;
 export const LOCAL = 'localhost';
 
 /**
- * Without an alias, the node listens on all interfaces.
+ * Builds the node's `listen` and `announce` options. Without a host alias, the node listens on all interfaces.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
  */
 export async function listenOptions(
@@ -36,12 +36,15 @@ export function isPort(port: number): boolean {
   return Number.isInteger(port) && port >= 0 && port <= MAX_PORT;
 }
 
-/** Makes a node serve the page for friends without hearsay, and for phones. */
+/** Returns transports that also serve the friend page, with which an invited friend runs a node in a browser. */
 export function pageForFriends(): Required<Pick<NodeOptions, 'transports'>> {
   return { transports: [wsTransport({ page: friendPage }), rtcTransport()] };
 }
 
-/** Returns an invite as a URL for browsers, if the node with these addresses serves the friend page. */
+/**
+ * Returns an invite as a URL for browsers, if the node with these addresses serves the friend page, which runs a node
+ * in the browser.
+ */
 export async function inBrowser(link: string, addresses: readonly string[]): Promise<string | undefined> {
   const page = await friendPageOf({ addresses });
   return page === undefined ? undefined : `${page}#${link}`;

@@ -21,7 +21,7 @@ import type { Terminal } from './terminal.ts';
 
 const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 
-/** Error codes that count as usage errors. */
+/** The error codes that mean a wrong command line, and so give exit code 2. */
 const USAGE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'HEARSAY_BAD_ADDRESS',
   'HEARSAY_BAD_CONFIG',
@@ -31,7 +31,7 @@ const USAGE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /** The flags that work without a command. Any other leading flag implies `up`. */
 const GLOBAL_FLAGS: ReadonlySet<string> = new Set(['-h', '--help', '-V', '--version']);
 
-/** Never throws. An error becomes one line on standard error. */
+/** Runs a command line, and returns its exit code. It never throws: an error becomes one line on standard error. */
 export async function main(args: readonly string[], terminal: Terminal, simulator?: Simulator): Promise<number> {
   let failed = false;
   try {
@@ -45,7 +45,7 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
     await hearsay.parseAsync(words, { from: 'user' });
     return failed ? EXIT.failed : EXIT.ok;
   } catch (error) {
-    // Commander has printed the message. It also throws after `--help`, with exit code 0.
+    // The argument parser, Commander, has already printed its error. It also throws after `--help`, with exit code 0.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
     // The reader of standard output closed the pipe, which is no failure.
     if ((error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE') return EXIT.ok;
@@ -61,7 +61,10 @@ function withCommand(args: readonly string[]): readonly string[] {
   return ['up', '--web', ...(process.env['HEARSAY_DIR'] === undefined ? ['--dir', HOME] : []), ...args];
 }
 
-/** Accepts underscores, as p2pgossip did: `--message_interval`. */
+/**
+ * Turns the underscores of a flag such as `--message_interval` into hyphens, since p2pgossip, the command that
+ * `hearsay up` replaces, accepted them.
+ */
 function hyphenated(arg: string): string {
   return arg.replace(/^--[a-z_]+/, (flag) => flag.replaceAll('_', '-'));
 }
@@ -102,7 +105,7 @@ function explain(error: unknown): string {
   return `${CLI_MESSAGES[error.code]?.(error) ?? error.message} (${error.code})`;
 }
 
-/** Replacements for error messages, which name the flag that solves the problem. */
+/** The CLI's own messages for some of the library's errors. Each names the flag that solves the problem. */
 const CLI_MESSAGES: Partial<Record<ErrorCode, (error: HearsayError) => string>> = {
   HEARSAY_PORT_IN_USE: ({ field, value }) =>
     `${String(value)} is in use. Choose another ${field === 'port' ? 'port for --web' : '--port'}.`,

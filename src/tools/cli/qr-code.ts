@@ -2,9 +2,9 @@
 import { showsColours, styled } from './terminal.ts';
 import type { Terminal } from './terminal.ts';
 
-/** The quiet zone around the code, in modules. Scanners need it. */
+/** The width of the blank border that scanners need around a QR code, in modules (the code's squares). */
 const MARGIN = 2;
-/** One character draws two modules. Bit 1 of the index means white above, bit 0 white below. */
+/** Each character draws two squares of the QR code. Bit 1 of the index makes the upper one white, bit 0 the lower. */
 const SQUARES = [' ', '▄', '▀', '█'];
 
 /** Writes the QR code to standard error, so that standard output has only the link. */

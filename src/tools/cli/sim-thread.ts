@@ -7,9 +7,12 @@ import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode, ErrorDetails } from '../../base/errors.ts';
 import type { Scenario, SimulateOptions, SimulationResult } from '../sim/index.ts';
 
-/** Three semi-spaces of 128 MiB. With Node's default of 16 MiB, 10,000 nodes take 56 s instead of 46. */
+/**
+ * The size of V8's young generation: three semi-spaces of 128 MiB. With Node's default of 16 MiB, a simulation of
+ * 10,000 nodes takes 56 s instead of 46.
+ */
 const YOUNG_GENERATION_MB = 384;
-/** The heap limit: 100,000 nodes need 4 GB, and Node's default depends on the machine. */
+/** The worker's heap limit: 100,000 simulated nodes need 4 GB, and Node's default depends on the machine. */
 const OLD_GENERATION_MB = 16_384;
 
 interface Task {

@@ -13,7 +13,7 @@ export interface Terminal {
   readonly errors: TerminalStream;
 }
 
-/** Node's `hasColors` honours `NO_COLOR` and similar variables. */
+/** An output stream. Node's `hasColors` honours `NO_COLOR` and similar variables. */
 export type TerminalStream = Writable & { readonly isTTY?: boolean; hasColors?(): boolean };
 
 export type Style = Parameters<typeof styleText>[0];
@@ -32,7 +32,7 @@ export function line(terminal: Terminal, text: string): void {
   terminal.output.write(`${text}\n`);
 }
 
-/** Prints a value as JSON, or else the lines that show it to people. */
+/** Prints a value as JSON, with `--json`, or else its human-readable `lines`. */
 export function print(terminal: Terminal, asJson: true | undefined, value: unknown, lines: readonly string[]): void {
   for (const text of asJson === true ? [plainJson(value)] : lines) line(terminal, text);
 }

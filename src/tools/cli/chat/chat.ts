@@ -37,27 +37,30 @@ export interface ChatOptions extends CommonOptions {
 }
 
 /**
- * `/invite [people] [guests] [direct]`. With `guests`, the invite makes no pals. With `direct`, only this node honours
- * it.
+ * Matches the chat command `/invite [people] [guests] [direct]`. With `guests`, those who join the group do not become
+ * the inviter's pals. With `direct`, only this node can admit them, not any member.
  */
 const INVITE = /^\/invite(?: +(\d+))?( +guests?)?( +direct)?$/;
-/** On a terminal, a line that looks like a command is never sent to the group, even if it is mistyped. */
+/**
+ * Matches a slash command. On a terminal, a line that looks like a command is never sent to the group, even if it is
+ * mistyped.
+ */
 const COMMAND = /^\/(\w+)\b *(.*)$/;
 /**
  * Characters that a shell interprets even inside double quotes. A group's name comes from a peer, so it is untrusted.
  */
 const SHELL_SPECIAL = /["$`\\]/;
-/** A message gets a timestamp if it is this far from the previous one (our choice). */
+/** The chat prints a message's time if it differs from the previous message's by more than this (our choice). */
 const GAP_MS: number = 60 * 60 * 1_000;
-/** How long the first line of a pipe waits for a friend to come online. The same as in `hearsay up --stdin`. */
+/** How long the chat delays the first line of piped input until a member is online, as `hearsay up --stdin` does. */
 const FIRST_FRIEND_MS = 10_000;
-/** How long a piped chat waits at its end for receipts from the members who are online (our choice). */
+/** How long the chat waits, after piped input has ended, for receipts from online members (our choice). */
 const RECEIPTS_MS = 10_000;
-/** How long the command waits for its own node (our choice). */
+/** How long the chat waits for its node to emit the member list, or the lines just sent (our choice). */
 const NODE_TIMEOUT_MS = 5_000;
 
 /**
- * Runs a chat on the node that is running in `dir`, or else on a new one.
+ * Runs a chat on the node that is running in `dir`, or else on a node that it starts there.
  * @param place the name of a group, or an invite to one
  * @returns whether every line was sent
  * @throws HearsayError as `createNode`, `node.group` and `node.accept` do
@@ -91,7 +94,7 @@ export async function chat(place: string, options: ChatOptions, terminal: Termin
   }
 }
 
-/** Removes the quotes and escapes that a terminal adds to a dragged path. */
+/** Removes the quotes and escapes that a terminal adds to the path of a file that is dragged into its window. */
 function unquoted(path: string): string {
   return path
     .trim()
@@ -190,7 +193,10 @@ class ChatSession {
     return this.#isOk;
   }
 
-  /** Waits for receipts, because the node ends with the pipe and would deliver the rest only at its next start. */
+  /**
+   * Waits for delivery receipts. The node stops when piped input ends, and would send undelivered messages only at its
+   * next start.
+   */
   async #awaitReceipts(): Promise<void> {
     await this.#until(this.#unconfirmed$, (names) => names.length === 0, RECEIPTS_MS);
     const names = this.#unconfirmed$.value;
@@ -202,7 +208,7 @@ class ChatSession {
     );
   }
 
-  /** Waits for a value that fits, a timeout or the shutdown, whichever comes first. */
+  /** Waits for a value that satisfies `fits`, a timeout or the shutdown, whichever comes first. */
   async #until<T>(values$: Observable<T>, fits: (value: T) => boolean, waitMs = NODE_TIMEOUT_MS): Promise<void> {
     await firstValueFrom(merge(values$.pipe(filter(fits)), timer(waitMs), this.#shutdown.requested));
   }
@@ -219,7 +225,7 @@ class ChatSession {
   async #sendInput(screen: Screen): Promise<void> {
     let firstFriend: Promise<void> | undefined;
     for await (const text of screen.lines) {
-      // A pipe may end at once, and the node with it. So the first line waits for a member to come online.
+      // Piped input may end at once, which stops the node. So delay the first line until another member is online.
       if (!screen.isTerminal)
         await (firstFriend ??= this.#until(
           this.#people$,
@@ -253,11 +259,12 @@ class ChatSession {
     }
   }
 
-  /** Runs a slash command. The input loop does not await it, since a file transfer can take long. */
+  /** Runs a slash command. The input loop does not await the command, since a file transfer can take long. */
   async #runCommand(text: string): Promise<void> {
     const [, command = '', about = ''] = COMMAND.exec(text)!;
     try {
-      // Both handlers get every command, because any other command cancels a pending confirmation.
+      // The handlers for members and for roles both get every command, because an unrelated command must cancel a
+      // confirmation that either is waiting for.
       const answers = [this.#members.run(command, about, this.#people$.value), this.#roles.run(command, about)];
       const answer = (await Promise.all(answers)).find((one) => one !== undefined);
       if (answer === '') return;
@@ -325,10 +332,11 @@ class ChatSession {
   }
 
   #warn(event: GroupEvent): void {
-    // These two events have no everyday text, but mean that data is missing on this device.
+    // `eventText` has no sentence for `not-saved` and `stopped`, but the user must see them: they mean that data is
+    // missing on this device.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
-    // `RoleCommands` reports a proposal in more detail.
+    // `RoleCommands` reports a proposal for a new owner in more detail.
     if (text !== undefined && event.name !== 'proposal' && !this.#members.isLeaving) this.#note(text, 'yellow');
   }
 
@@ -341,14 +349,14 @@ class ChatSession {
     this.#print(news, `${styled(this.#terminal.output, 'bold', printable(name))}${change}`);
   }
 
-  /** Prints a timestamp after a gap, since "I am at the door" means little without one. */
+  /** Prints a message's time after a long pause, so that the user does not take an old message for a current one. */
   #printTime(at: number): void {
     const lastMs = Math.min(this.#lastMs, Date.now());
     this.#lastMs = at;
     if (Math.abs(at - lastMs) > GAP_MS) this.#note(formatTime(at, Date.now()));
   }
 
-  /** Prints changes of presence and roles. */
+  /** Prints which members came online, went offline or changed their role. */
   #onPeople(news: ChatPeople): void {
     const { people } = news;
     for (const line of this.#roles.update(news)) if (!this.#members.isLeaving) this.#note(line);
@@ -383,7 +391,7 @@ class ChatSession {
   }
 }
 
-/** Builds the slash command for the same invite, honoured by this node only. */
+/** Builds the `/invite … direct` command for these options. Only this node can admit the users of such an invite. */
 function directInvite({ people, befriend }: ChatInvite): string {
   return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;
 }
@@ -397,8 +405,8 @@ function isOtherOnline({ me, online }: Person): boolean {
 }
 
 /**
- * Builds a command line for any shell, including Windows'. `--offline` makes it fail without the package: the name is
- * unclaimed on npm, so plain `npx` would run the code of anybody who claims it.
+ * Builds a `hearsay chat` command line for any shell, including Windows'. `--offline` makes `npx` fail if hearsay is
+ * not installed: the name is unclaimed on npm, so plain `npx` would run the code of anybody who claims it.
  */
 function commandFor(place: string, dir: string = HOME): string {
   const word = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `"${printable(text)}"`);
@@ -406,8 +414,9 @@ function commandFor(place: string, dir: string = HOME): string {
 }
 
 /**
- * Makes an invite that any member can honour.
- * @returns `undefined` if the group has no capacity for one, or if the group or the running node does not support it
+ * Makes an invite with which any member, not only this node, can admit the invited person.
+ * @returns `undefined` if the group is at its limit of such invites, or if the group or the running node does not
+ *   support them
  */
 export async function linkForAnyMember(
   room: Pick<ChatGroup, 'invite'>,

@@ -1,12 +1,12 @@
 /** Resolves a name or id prefix, as typed in the chat, to a member. */
 import type { Person } from '../../../groups/group.ts';
 
-/** Hex digits of an id that tell people with the same name apart. */
+/** The length of the id prefix, in hex digits, that tells apart members with the same name. */
 export const ID_DIGITS = 8;
 
 /**
  * @param typed a name, or the start of an id
- * @param orMe whether the user may be meant
+ * @param orMe whether the local user can be the match
  * @returns the person, or a message for the user if there is no unique match
  */
 export function findPerson(people: readonly Person[], typed: string, orMe = false): Person | string {

@@ -10,7 +10,7 @@ export class MemberCommands {
   /** True from the moment at which the user has confirmed `/leave`. */
   isLeaving = false;
   readonly #room: Pick<ChatGroup, 'name' | 'change'>;
-  /** The command that awaits confirmation. Typing it again confirms it. */
+  /** The command that awaits confirmation. The user confirms by typing the same command again. */
   #asked: { readonly about: string; readonly isWarned: boolean } | undefined;
 
   constructor(room: Pick<ChatGroup, 'name' | 'change'>) {
@@ -55,7 +55,7 @@ export class MemberCommands {
     return `${unheardText(name, away)} To do it anyway, type the same again.`;
   }
 
-  /** @param typed the successor's name, if the user is the owner */
+  /** @param typed the name of the next owner, which matters only if the leaving user owns the group */
   async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
     const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
     const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : findPerson(people, typed);

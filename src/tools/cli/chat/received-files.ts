@@ -8,13 +8,14 @@ import type { ChatGroup } from '../../../node/control/chat-group.ts';
 import { payloadText } from '../../../base/util/payload-text.ts';
 
 /**
- * Unsaved attachments that are retained for `/save`. `MAX_NAMES` bounds the file names tried for each (our choices).
+ * The most unsaved attachments that are retained for `/save`. `MAX_NAMES` is the most numbered file names that `/save`
+ * tries to find a free one (our choices).
  */
 const MAX_FILES = 100;
 const MAX_NAMES = 1_000;
-/** Concurrent downloads of `/save`. Each takes one of the control socket's 16 connections. */
+/** The most concurrent downloads of `/save`. Each takes one of the control socket's 16 connections. */
 const MAX_AT_ONCE = 6;
-/** The longest name that common file systems take, less room for ` (1000)`. */
+/** The longest file name that common file systems take, less room for a duplicate's suffix, such as ` (1000)`. */
 const MAX_NAME_BYTES = 248;
 
 /** Renders a message's text, followed by the names of its attachments. */
@@ -98,7 +99,8 @@ async function copyTo(folder: string, given: string, source: string): Promise<st
     const place = join(folder, number === 1 ? wanted : `${name} (${number})${ext}`);
     try {
       await copyFile(source, place, constants.COPYFILE_EXCL);
-      // The node's own copy is read-only. Some file systems have no modes.
+      // Make the saved file writable, since it inherits the read-only mode of the node's copy. Ignore a failure: some
+      // file systems have no modes.
       await chmod(place, 0o600).catch(() => undefined);
       return place;
     } catch (error) {

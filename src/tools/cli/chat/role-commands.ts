@@ -13,7 +13,7 @@ export class RoleCommands {
   readonly #room: Pick<ChatGroup, 'change'>;
   /** The latest members and roles; `undefined` until the first update. */
   #last: ChatPeople | undefined;
-  /** The command that awaits confirmation. Typing it again confirms it. */
+  /** The command that awaits confirmation. The user confirms by typing the same command again. */
   #asked: string | undefined;
 
   constructor(room: Pick<ChatGroup, 'change'>) {
@@ -35,7 +35,7 @@ export class RoleCommands {
     this.#last = now;
     if (roles === undefined) return [];
     const isNews = ({ id, me, role }: Person): boolean => {
-      // At the start, the only notice is that the user is a reader.
+      // The first update has nothing to compare with, so report only if the user has the read-only role.
       if (before === undefined) return me && role === 'reader';
       return role !== (before.people.find((one) => one.id === id)?.role ?? role);
     };

@@ -1,4 +1,6 @@
-/** A line editor that prints incoming lines above the one being typed. In a pipe, it only reads and writes lines. */
+/**
+ * A line editor that prints incoming lines above the one being typed. Without a TTY, it only reads and writes lines.
+ */
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline';
 import type { Interface } from 'node:readline';
 import type { Terminal } from '../terminal.ts';
@@ -46,7 +48,7 @@ export class Screen {
     cursorTo(this.#output, 0);
     clearScreenDown(this.#output);
     write();
-    // `prompt` moves the cursor up by as many rows as the unfinished line had.
+    // `prompt` moves the cursor up by as many rows as the unfinished line had, so move down by that many first.
     this.#output.write('\n'.repeat(rows));
     this.prompt();
   }

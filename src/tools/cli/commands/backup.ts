@@ -25,7 +25,7 @@ import { idOf } from './node.ts';
 
 /** The number of words in a backup's passphrase. */
 const WORDS = 6;
-/** Reading the passphrase stops after this many characters (our choice). */
+/** The command stops reading a backup's passphrase after this many characters (our choice). */
 const MAX_TYPED = 1_000;
 /** The prefix of a backup file in every format version. */
 const BACKUP_MAGIC = 'hearsay-backup-';
@@ -126,7 +126,7 @@ async function backupOf(dir: string): Promise<Backup> {
   return await node.me.backup();
 }
 
-/** Checks the magic prefix first, so that a video given by mistake is not read whole. */
+/** Reads a backup file. It checks the magic prefix first, so that a large file given by mistake is not read whole. */
 async function readBackup(path: string): Promise<Uint8Array> {
   const unreadable = (cause: unknown): never => {
     throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'file', rule: 'to be a readable file', value: path, cause });

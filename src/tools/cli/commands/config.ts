@@ -17,7 +17,7 @@ import type { Terminal } from '../terminal.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
 
-/** Parameters of `hearsay up` itself. `config get` shows them when asked by name. */
+/** The settings of `hearsay up` that are not part of the gossip config. `config get` prints one only if it is named. */
 const UP_FIELDS: readonly string[] = ['period', 'update', 'connect'];
 
 const LABEL = 'label:';
@@ -91,7 +91,7 @@ function targetOf({ topic, peer }: ConfigOptions, field = ''): ConfigTarget {
   return { topic: UP_FIELDS.includes(field) ? UP : (topic ?? null), peer: peer ?? null };
 }
 
-/** Parses a value by its field's type. The agent checks the range. */
+/** Parses the value of `config set` by its field's type. The agent that receives the change checks the range. */
 function valueOf(field: string, text: string): unknown {
   if (field === 'connect') return text.split(',').filter((address) => address !== '');
   if (field === 'period') return text.trim() === '' || !Number.isFinite(Number(text)) ? text : Number(text);

@@ -1,4 +1,4 @@
-/** `hearsay link`: links another device to the user, after both show the same confirmation code. */
+/** `hearsay link`: adds another device to the user's devices, after both devices show the same confirmation code. */
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Interface } from 'node:readline';
@@ -26,7 +26,7 @@ interface LinkOptions extends CommonOptions {
   readonly hostAlias?: string;
 }
 
-/** The {@link DeviceLinkPrompts} of a node in this process or in another one. */
+/** The dialogue that admits a new device ({@link DeviceLinkPrompts}), on a node in this process or in another. */
 interface Linkable {
   readonly addresses: readonly string[];
   open(): Observable<unknown>;
@@ -89,7 +89,10 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
   }
 }
 
-/** Shows the link, or asks the user to confirm a device's code. Yields `true` once a device is admitted. */
+/**
+ * Shows the invite link for a new device, or asks the user to confirm that device's code. Yields `true` once a device
+ * is admitted.
+ */
 async function* onLinkUpdate(
   update: DeviceLinkUpdate,
   linking: Linkable,

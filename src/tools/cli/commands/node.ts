@@ -31,8 +31,8 @@ export function addNode(program: Command, terminal: Terminal): void {
 }
 
 /**
- * Reads a node's peer id from its directory. It never creates an identity: only the node does, because it holds the
- * directory's lock.
+ * Reads a node's peer id from its directory. This function never creates an identity: only a running node may, because
+ * that node holds the directory's lock.
  * @throws HearsayError `HEARSAY_BAD_IDENTITY` if there is no node
  */
 export async function idOf(dir: string): Promise<string> {

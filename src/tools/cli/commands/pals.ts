@@ -57,7 +57,7 @@ function palLine({ id, relation, connected, lists, name, devices }: PalRow): str
   ].join('  ');
 }
 
-/** Names a peer's relation for people. JSON output has the API's names instead. */
+/** Words a peer's pal relation for human readers. JSON output has the API's names instead. */
 export function relationText(relation: PalRelation): string {
   return relation === 'leeche' ? 'added you' : relation;
 }

@@ -16,7 +16,7 @@ interface ServiceOptions {
 }
 
 const DEFAULT_PORT = 7_700;
-/** Binding a lower port needs `CAP_NET_BIND_SERVICE`. */
+/** The lowest unprivileged TCP port. Binding a lower one needs `CAP_NET_BIND_SERVICE`. */
 const FIRST_FREE_PORT = 1_024;
 /** The node's directory, which systemd creates for `StateDirectory=hearsay`. */
 const DIR = '/var/lib/hearsay';
@@ -43,7 +43,7 @@ const HARDENING: readonly string[] = [
   'RestrictNamespaces=yes',
   'RestrictRealtime=yes',
   'RestrictSUIDSGID=yes',
-  // Node lists the network interfaces over netlink.
+  // Node lists the network interfaces over netlink, so the service needs `AF_NETLINK`.
   'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK',
   'SystemCallArchitectures=native',
   'SystemCallFilter=@system-service',
@@ -80,7 +80,7 @@ async function check({ port, hostAlias, name, user }: ServiceOptions): Promise<v
   if (name !== undefined) expectPersonName(name);
 }
 
-/** @param program the paths of Node and of the command */
+/** @param program the paths of the Node executable and of the `hearsay` script */
 export function unitOf({ port, hostAlias, name, user }: ServiceOptions, program: readonly string[]): readonly string[] {
   const words = [
     ...program,

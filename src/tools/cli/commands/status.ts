@@ -5,12 +5,13 @@ import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { printable } from '../terminal.ts';
 import { settingText } from './config.ts';
 
-/** The most pals that are listed, sorted by the time of their next connection attempt (our choice: one screen). */
+/** The most pals that the status lists. Those with the earliest next dial come first (our choice: one screen). */
 const MAX_PALS = 20;
-/** A pal's absence is printed once it has lasted this long. */
+/** The status says how long a pal has been offline once that time reaches this threshold. */
 const LONG_SECONDS = 60 * 60;
 /**
- * After this absence, the output suggests removing the pal (our choice: as long as a node announces that it added one).
+ * The status suggests removing a pal who has been offline this long (our choice: as long as a node keeps trying to tell
+ * a peer that it added that peer).
  */
 const GONE_SECONDS = 30 * 24 * 60 * 60;
 

@@ -1,5 +1,5 @@
 /**
- * `hearsay store` and `hearsay seen`: inspect a node's database, and export or import a seen-set. The store's code is
+ * `hearsay store` and `hearsay seen`: inspect a node's database, and export or import a seen-set. The database code is
  * loaded on demand.
  */
 import { createInterface } from 'node:readline';
@@ -54,7 +54,10 @@ async function* withNewlines(entries: AsyncIterable<string>): AsyncGenerator<str
   for await (const entry of entries) yield `${entry}\n`;
 }
 
-/** Creates the readline interface only on iteration, because it drops lines that it reads before then. */
+/**
+ * Yields the lines of standard input. The readline interface is created only when iteration starts, because readline
+ * drops the lines that it reads before then.
+ */
 async function* linesOf({ input }: Terminal): AsyncGenerator<string> {
   for await (const text of createInterface({ input: textStream(input) })) {
     expectWholeLine(text);

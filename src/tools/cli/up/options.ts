@@ -23,7 +23,7 @@ export interface UpOptions {
   readonly update?: true;
   readonly updateAll?: true;
   readonly hostAlias?: string;
-  /** Serves the web page, on this port or else on the default one. */
+  /** Serves the web page: on the given TCP port, or on the default port if `true`. */
   readonly web?: true | number;
   /** The user's display name. */
   readonly name?: string;
@@ -35,7 +35,7 @@ export interface UpOptions {
   readonly dir?: string;
   readonly topic: string;
   readonly stdin?: true;
-  /** Runs unattended: no test messages, no messages in the log, and a broken log does not end it. */
+  /** Runs unattended: sends no test messages, prints no received messages, and survives a closed standard output. */
   readonly daemon?: true;
   readonly hops?: number;
   readonly hear?: GossipConfig['hear'];
@@ -53,7 +53,7 @@ export interface UpOptions {
 
 /** The default of `hops`, the same as in `node.join`. */
 const FIRST_HOPS = 15;
-/** Shorter passwords can be guessed by brute force (our choice: three words). */
+/** A shorter network password draws a warning, since brute force can guess it (our choice: three words). */
 const SAFE_PASSWORD_LENGTH = 12;
 
 /**
@@ -70,7 +70,7 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
   const password = text === undefined ? undefined : passwordOf(text);
   expect(password !== '', '--password-file', 'to contain a password', passwordFile);
   const ws = await wsOptions(given);
-  // The web page shows names, so `--web` falls back to the saved name or the system's.
+  // The web page shows names, so `--web` falls back to the saved display name, or to the system's user name.
   const called = given.name ?? (given.web === undefined ? undefined : await readName(dir));
   return {
     dir,
@@ -120,7 +120,7 @@ async function wsOptions({
     readText('--tls-key', tlsKey),
     readText('--tls-ca', tlsCa),
   ]);
-  // Nodes that share a self-signed certificate must trust it.
+  // Nodes that share a self-signed certificate must trust it, so the node's own certificate counts as an authority.
   const trusted = [ca, cert].filter((pem) => pem !== undefined);
   if (trusted.length === 0 && origins === undefined && web === undefined) return undefined;
   return {
@@ -166,7 +166,8 @@ export async function passwordWarnings(
 }
 
 /**
- * Builds the gossip configs: `chosen` has the given flags, and overrides the saved config; `first` adds the defaults.
+ * Builds two gossip configs. `chosen` has only the values of the given flags, and overrides a saved config. `first` is
+ * the config of a first run: `chosen` on top of the defaults.
  */
 export function configs(given: UpOptions): {
   readonly first: Partial<GossipConfig>;

@@ -4,7 +4,7 @@ import type { NodeEvent } from '../../../network/peers/events.ts';
 import { note, print, printable, styled } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 
-/** Distinct warnings retained for deduplication. Beyond this number, new ones are not printed. */
+/** The most distinct warnings that are retained for deduplication. Beyond this number, new ones are not printed. */
 const MAX_WARNINGS = 1_000;
 
 export class UpReport {
@@ -15,7 +15,7 @@ export class UpReport {
   /** The addresses of `--connect`, in the node's normalised form. */
   readonly #connectTo: ReadonlySet<string>;
   readonly #warnings = new Set<string>();
-  /** Output that is buffered until the start has been reported; `undefined` afterwards. */
+  /** Output that is held back until `started` has printed the node's id and addresses; `undefined` afterwards. */
   #waiting: (() => void)[] | undefined = [];
 
   constructor(terminal: Terminal, json: true | undefined, connectTo: readonly string[]) {
@@ -42,7 +42,7 @@ export class UpReport {
     if (isBrief) note(this.#terminal, `${saving.replace(/\.$/, '')}. Ctrl-C ends it.`);
   }
 
-  /** Prints the page's URL. It contains the access key, so it must not go to a log. */
+  /** Prints the web page's URL. The URL contains the page's access key, so it must not go to a log file. */
   page(url: string): void {
     this.#print({ type: 'page', url }, `Open ${styled(this.#terminal.output, 'bold', url)}`);
   }

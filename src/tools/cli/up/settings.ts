@@ -1,5 +1,6 @@
 /**
- * An agent with the settings of a running `hearsay up`, which its user and its admins can change. They are not saved.
+ * An agent with the settings of a running `hearsay up`, which the local user and the peers named by `--admin` can
+ * change. The settings are not saved.
  */
 import { fact, leave, refuse, rest, wait, watch } from '../../../base/agent.ts';
 import type { Agent, Effect } from '../../../base/agent.ts';
@@ -19,7 +20,7 @@ export interface UpSettings {
   readonly connect: readonly string[];
 }
 
-/** The longest period: one day. Node's timers overflow after 24 days. */
+/** The longest interval between random messages: one day. Node's timers overflow after 24 days. */
 export const MAX_PERIOD_S = 86_400;
 /** The most addresses in `connect` (our choice: more than anybody types). */
 const MAX_ADDRESSES = 32;
@@ -33,11 +34,15 @@ export interface PeerLists {
 }
 
 const PEERS_PATH = '/peers';
-/** The interval of peer exchange: p2pgossip's default period. */
+/**
+ * How often `--update-all` asks each linked peer for its peers: the default period of p2pgossip, the command that
+ * `hearsay up` replaces.
+ */
 const POLL_MS = 5_000;
 
 /**
- * The agent accepts the same config poke and watch as a topic's agent.
+ * Builds the agent that holds the settings. It accepts the same config poke and watch as an agent under `withGossip`,
+ * so `hearsay config` works on both.
  * @param apply applies new settings, or throws and changes nothing
  */
 export function settingsAgent(first: UpSettings, apply: (next: UpSettings) => Promise<void>, peers: PeerLists): Agent {

@@ -32,11 +32,11 @@ import { UpReport } from './report.ts';
 import { settingsAgent } from './settings.ts';
 import type { PeerLists, UpSettings } from './settings.ts';
 
-/** Seconds between random messages, as in p2pgossip. */
+/** The default seconds between random messages, as in p2pgossip, the command that `hearsay up` replaces. */
 const DEFAULT_PERIOD_S = 5;
 /**
- * How long the first line of standard input waits for a listener. Our choice: enough for a dial, a redial and a
- * handshake.
+ * How long the first line of standard input waits for a peer to subscribe. Our choice: enough for a dial, a redial and
+ * a handshake.
  */
 const FIRST_LISTENER_MS = 10_000;
 
@@ -132,7 +132,8 @@ class UpSession {
     } finally {
       await (await page)?.close();
     }
-    // Closing waits for the acknowledgements of connected peers, and reports what is left.
+    // Close the node before returning the result: closing waits for the acknowledgements of connected peers, and
+    // reports undelivered messages, which clears `#sentAll`.
     await node.close();
     return this.#sentAll;
   }
@@ -143,14 +144,14 @@ class UpSession {
       this.#given.topic,
       gossiper(first, () => this.#listeners$.next()),
     );
-    // The saved config applies, except for options given now.
+    // The gossip config saved by an earlier run applies, except for the fields that this run's flags set.
     if (Object.keys(chosen).length > 0) await app.poke('gossip-config', chosen);
     app.events$.subscribe(({ name, peer = '', count = 0 }) => {
       if (name !== 'undelivered') return;
       this.#sentAll &&= this.#given.stdin !== true;
       this.#report.undelivered(peer, count);
     });
-    // A daemon's log must not contain messages.
+    // A daemon prints no received messages, because its output goes to the system log.
     if (this.#given.daemon !== true)
       app.received$.subscribe((heard) => {
         const text = textOf(heard);
@@ -171,7 +172,7 @@ class UpSession {
     const apply = async (next: UpSettings): Promise<void> => {
       const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
       const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
-      // Add the new addresses before dropping the previous ones, so that a link in both lists stays up.
+      // Add the new addresses before dropping the previous ones, so that the link to an address in both lists stays up.
       const before = disconnect;
       disconnect = this.#dialling.contact(addresses);
       before();
@@ -191,8 +192,8 @@ class UpSession {
   }
 
   /**
-   * Shares peers only if `tell` is `anybody`, and only peers of the topic. Pals are hidden, unless `--connect` added
-   * them.
+   * Builds the peer exchange of `--update-all`. The node reveals peers only if `tell` is `anybody`, and only peers of
+   * the topic. It hides its pals, except those that `--connect` added.
    */
   #peerLists(app: GossipApp<TopicMarks>): PeerLists {
     const [node, dialling] = [this.#node, this.#dialling];
@@ -238,7 +239,10 @@ class UpSession {
     }
   }
 
-  /** Delays the first line until a peer subscribes, because the node may end with its input before one does. */
+  /**
+   * Delays the first line of standard input until a peer subscribes. Otherwise a short input could end, and stop the
+   * node, before any peer got the line.
+   */
   async #waitForListener(): Promise<void> {
     const late$ = timer(FIRST_LISTENER_MS).pipe(
       tap(() => this.#report.warn('Nobody is listening yet. Your first messages may be lost.')),
