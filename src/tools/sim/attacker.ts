@@ -14,9 +14,9 @@ export class Attacker implements Actor {
   readonly #network: SimulatedNetwork;
   readonly #node: SimulatedNode;
   readonly #random: Random;
-  /** All attackers so far. */
+  /** The contacts of all attackers created so far, which this attacker advertises to honest nodes. */
   readonly #attackers: readonly OverlayContact[];
-  /** Picks the next node to join. */
+  /** Picks the honest node that gets this attacker's next Join request. */
   readonly #victim: () => OverlayContact;
   readonly #intervalMs: number;
   readonly #links = new Set<PeerId>();

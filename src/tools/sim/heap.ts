@@ -3,7 +3,7 @@
 const FIRST_CAPACITY = 1_024;
 
 export class Heap<T> {
-  // The keys are stored apart from the items, so that comparisons touch no object.
+  // The sort keys, time and insertion order, are stored apart from the items, so that comparisons touch no object.
   #times: Float64Array = new Float64Array(FIRST_CAPACITY);
   #orders: Float64Array = new Float64Array(FIRST_CAPACITY);
   readonly #items: (T | undefined)[] = [];

@@ -1,4 +1,7 @@
-/** A simulated node that runs the real HyParView core and contact book. Sans-I/O. */
+/**
+ * A simulated node that runs the real HyParView core and `ContactBook`, the cache of peers through which it rejoins.
+ * Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import { pickJoins, pickProbe, probeDelayMs } from '../../network/hyparview/contacts/probe-selection.ts';
 import { ContactBook } from '../../network/hyparview/contacts/contact-book.ts';
@@ -8,7 +11,7 @@ import type { Random } from '../../base/random.ts';
 import type { Actor, NodeIndex, SimulatedNode } from './nodes.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
 
-/** Adds an honest node, which stays idle until it gets a `JoinRequested`. */
+/** Adds a node that follows the protocol. It stays idle until it gets a `JoinRequested`. */
 export function addHonest(network: SimulatedNetwork, role: OverlayRole = 'member'): NodeIndex {
   const added = network.addActor((node) => new HonestNode(network, node, network.random.fork(`node ${node.index}`)));
   network.input(added, { type: 'Started', role, record: undefined });
@@ -66,7 +69,7 @@ export class HonestNode implements Actor {
     if (event.type === 'Learned') for (const contact of event.contacts) this.#book.heardOf(contact);
     if (event.type !== 'Isolated') return;
     const contacts = pickJoins(this.#book.entries, this.#random);
-    // Rejoin in a separate event, since `step` is not re-entrant.
+    // Rejoin in a separate event, since the HyParView core's `step` is not re-entrant.
     if (contacts.length > 0)
       this.#network.at(this.#network.nowMs, () =>
         this.#network.input(this.#node.index, { type: 'JoinRequested', contacts }),

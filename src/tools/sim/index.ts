@@ -96,12 +96,15 @@ const SCENARIOS: { readonly [Name in Scenario]: (options: ScenarioOptions) => Sc
     removal: runRemoval,
   };
 
-/** The part of a result that all scenarios share. */
+/** The fields of a simulation's result that all scenarios share. */
 export interface RunFacts<Name extends Scenario = Scenario> {
   readonly scenario: Name;
   readonly nodes: number;
   readonly seed: number;
-  /** A hash of every input of every core and its time, as 16 hex digits. Equal runs have equal hashes. */
+  /**
+   * A hash of every input to every simulated protocol core, with the input's time, as 16 hex digits. Equal runs have
+   * equal hashes.
+   */
   readonly traceHash: string;
   /** The run's wall-clock duration. */
   readonly elapsedMs: number;

@@ -3,7 +3,7 @@ import { mix32 } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 import type { NodeIndex } from './nodes.ts';
 
-// Bound once, because global look-ups dominate the cost in a test runner's sandbox.
+// The `Math` functions are bound once, because global look-ups dominate the cost in a test runner's sandbox.
 const { max, min } = Math;
 
 export interface LatencyOptions {

@@ -18,7 +18,9 @@ export interface SimulatedNode {
   readonly contact: OverlayContact;
   actor: Actor;
   alive: boolean;
-  /** The node's side of a network partition. */
+  /**
+   * The node's side of a network partition. While the partition lasts, only nodes on the same side reach each other.
+   */
   side: number;
   /**
    * For each link that is open at this end: the arrival time of the last message sent on it, which keeps links FIFO.
@@ -63,7 +65,10 @@ export function newNode(index: NodeIndex): SimulatedNode {
 
 const IDLE: Actor = { input: () => undefined, wake: () => undefined, neighbors: [] };
 
-/** Makes an id that is fast to compare: its distinct digits come first, and V8 interns property names. */
+/**
+ * Makes a peer id that is fast to compare: its distinct digits come first, and using it as a property name makes V8
+ * intern the string.
+ */
 function peerIdOf(index: NodeIndex): PeerId {
   const [interned] = Object.keys({ [index.toString(16).padStart(8, '0').padEnd(64, '0')]: 0 });
   return interned as PeerId;

@@ -117,7 +117,7 @@ export class SimulatedNetwork {
     this.#queue.add(atMs, run);
   }
 
-  /** Runs all events due by `untilMs`, and sets the clock to it. */
+  /** Runs all events due by `untilMs`, and sets the clock to that time. */
   runUntil(untilMs: number): void {
     this.#queue.runUntil(untilMs);
   }
@@ -137,7 +137,7 @@ export class SimulatedNetwork {
     return this.#node(node).actor.neighbors.map((peer) => this.indexOf(peer));
   }
 
-  /** Does nothing if the link is closed at the sender's end. */
+  /** Sends a message over an open link. Does nothing if the link is closed at the sender's end. */
   send(from: SimulatedNode, peer: PeerId, message: OverlayMessage): void {
     const to = this.#nodeOf(peer);
     const sentMs = from.openLinks.get(to.index);
@@ -151,11 +151,11 @@ export class SimulatedNetwork {
     });
   }
 
-  /** Sends over the open link, or dials first. */
+  /** Sends a message over the link to a peer, and dials the peer first if no link is open. */
   connect(from: SimulatedNode, peer: PeerId, message: OverlayMessage): void {
     const to = this.#nodeOf(peer);
     if (from.openLinks.has(to.index)) return this.send(from, peer, message);
-    // One round trip for the handshake, then the message.
+    // Three one-way latencies: a round trip for the handshake, and one trip for the message.
     const tookMs = 3 * this.#latencies.ofLink(from.index, to.index);
     return this.at(this.nowMs + tookMs, () => this.#onDial(to, from, message));
   }

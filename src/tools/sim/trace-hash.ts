@@ -8,7 +8,7 @@ const OFFSET_LOW = 0x84222325;
 const PRIME_HIGH = 0x85ebca6b;
 const PRIME_LOW = 0x01000193;
 
-// Bound once, because global look-ups dominate the cost in a test runner's sandbox.
+// The `Math` functions are bound once, because global look-ups dominate the cost in a test runner's sandbox.
 const { floor, imul } = Math;
 
 /** A cache of the hashes of event names. */

@@ -45,7 +45,7 @@ export class AppSimulation<App extends MessageSource> implements Simulation<App>
   }
 
   async open(friends: FriendGraph, run: SimulateAppOptions<App>['run']): Promise<void> {
-    // Virtual time must not pass while a node waits for on-demand code.
+    // Load all lazily imported modules first, because virtual time must not pass while a node waits for an import.
     await loadAll();
     const identities = friends.map((_, person) =>
       identityFromSeed(secretFrom(this.#random.fork(`identity ${person}`))),

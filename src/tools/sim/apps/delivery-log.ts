@@ -25,7 +25,7 @@ export interface ObservedMessage {
 }
 
 export interface MessageDelivery {
-  /** The receiver's index, from 0. */
+  /** The index of the simulated person who received the message, from 0. */
   readonly person: number;
   /** The delay since the author sent the message, in ms. */
   readonly afterMs: number;
@@ -71,8 +71,8 @@ export class DeliveryLog {
   }
 
   /**
-   * Tracks a message from its first sighting. A proxy publishes it a second time, and an answer to a new subscriber is
-   * never published.
+   * Tracks a message from the first time that any node publishes or receives it. With proxy passing, a proxy publishes
+   * it again, and a message that an app sends only to a new subscriber is never published.
    */
   #sent(id: string, data: unknown, hops?: number): TrackedMessage {
     const tracked = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, deliveries: [] };

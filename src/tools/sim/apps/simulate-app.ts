@@ -17,7 +17,8 @@ const MAX_PEOPLE = 10_000;
 /**
  * Runs your app for many people on a virtual clock. Their nodes are real ones, with a database in memory and without
  * encryption between them. It needs the package `memory-level`.
- * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_NOT_SUPPORTED` without that package, and any error of your `run`
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_NOT_SUPPORTED` without `memory-level`, and any error of your
+ *   `run`
  * @example
  * await using simulation = await simulateApp({ people: 1_000, run: (node) => node.run('notes', notes) });
  * simulation.away(0.5);

@@ -16,7 +16,7 @@ import type { Connection, Listening } from '../../../transport/transport.ts';
 import type { Latency } from '../gossip/latencies.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** One-way trips to set up a link: a socket and the handshake take two round trips. */
+/** The one-way latencies that setting up a link takes: two round trips, for the socket and the handshake. */
 const HANDSHAKE_TRIPS = 4;
 /** The time to detect a vanished peer: one heartbeat interval of silence, then one for an unanswered ping. */
 const SILENCE_MS = 2 * DEFAULT_NODE_LIMITS.heartbeatMs;
@@ -36,7 +36,7 @@ export class LinkNetwork {
     this.latency = latency;
   }
 
-  /** Resolves a peer id or an address to a node's links. */
+  /** Finds the simulated transport of the node with this peer id or listen address. */
   find(target: string): SimulatedLinks | undefined {
     return isPeerId(target) ? this.ends.get(target) : this.byAddress.get(parseAddress(target).url);
   }
@@ -56,7 +56,7 @@ export class SimulatedLinks implements AnyLinks {
   readonly #person: number;
   readonly #options: LinksOptions;
   readonly #up = new Map<PeerId, LinkEnd>();
-  /** This node's totals over all its links. */
+  /** The bytes that this node has sent and received over all its links. */
   readonly traffic = { sentBytes: 0, receivedBytes: 0 };
   /** This node's listen address. */
   #address: string | undefined;
@@ -109,7 +109,7 @@ export class SimulatedLinks implements AnyLinks {
     return this.#send(peer, [message, rest], undefined);
   }
 
-  /** A bulk transfer arrives as one message. */
+  /** Sends a bulk transfer. The simulation does not split it into frames, so it arrives as one message. */
   sendParcel(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
     return this.#send(peer, parts, label.slice());
   }
@@ -117,7 +117,7 @@ export class SimulatedLinks implements AnyLinks {
   #send(peer: PeerId, parts: readonly Uint8Array[], label: Uint8Array | undefined): boolean {
     const end = this.#up.get(peer);
     if (end === undefined) return false;
-    // Copy the parts, because the sender may reuse its buffers.
+    // Copy the message's bytes, because the sender may reuse its buffers.
     const bytes = Buffer.concat(parts);
     const { traffic } = this.#network;
     traffic.messages += 1;

@@ -5,14 +5,14 @@ import type { MessageSource, MessageDelivery } from './delivery-log.ts';
 
 export interface SimulateAppOptions<App extends MessageSource> {
   /**
-   * Starts your app on one person's node, and returns what `node.run`, `node.group` or `node.accept` gave you.
-   * Each person starts when the one before is ready. Time passes while you wait.
+   * Starts your app on one person's node, and returns what `node.run`, `node.group` or `node.accept` gave you. Each
+   * person starts when the previous person's `run` has resolved. Virtual time passes while `run` waits.
    * @param person the person's index, from 0
    */
   readonly run: (node: HearsayNode, person: number) => App | Promise<App>;
   /** The number of people, 3 to 10,000. @defaultValue 100 */
   readonly people?: number;
-  /** How many friends each person has, an even number. @defaultValue 8, or as many as there are people for */
+  /** How many friends each person has, an even number. @defaultValue 8, or fewer if there are too few people */
   readonly friends?: number;
   /**
    * The friend graph: a kind of random graph, or your own. With your own, `people` and `friends` are ignored.
@@ -28,12 +28,13 @@ export interface Simulation<App extends MessageSource> extends AsyncDisposable {
   /** The result of your `run` for each person. */
   readonly apps: readonly App[];
   /**
-   * Lets time pass: timers fire, and messages arrive.
-   * @throws the error of a handler that failed on something from another person
+   * Lets virtual time pass: timers fire, and messages arrive.
+   * @throws the error of a handler that failed on an event that another person caused
    */
   pass(ms: number): Promise<void>;
   /**
-   * Lets time pass until a promise settles. You need it for whatever waits for other people, such as `node.accept`.
+   * Lets virtual time pass until a promise settles. Use this for any call that waits for other people, such as
+   * `node.accept`.
    * @throws HearsayError `HEARSAY_TIMEOUT` after ten minutes of the simulation
    */
   until<T>(promise: Promise<T>): Promise<T>;

@@ -8,12 +8,15 @@ import { Heap } from '../heap.ts';
 
 /** The virtual start time: 2026-01-01T00:00Z. */
 const START_MS = 1_767_225_600_000;
-/** How long {@link VirtualTime.until} waits (our choice: the longest back-off before a node redials a pal). */
+/**
+ * The most virtual time that {@link VirtualTime.until} waits (our choice: the longest back-off before a node redials a
+ * pal).
+ */
 const UNTIL_TIMEOUT_MS = 600_000;
 
 interface ScheduledEvent {
   readonly atMs: number;
-  /** The index of the node that scheduled the event. It breaks ties deterministically. */
+  /** The index of the node that scheduled the event. It orders events with equal times deterministically. */
   readonly owner: number;
   run: (() => void) | undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * First-spy estimators, which guess a rumor's author from the observations of spies. Recall and precision are defined
- * as in Fanti et al. 2018 (Dandelion++). Sans-I/O.
+ * First-spy estimators, which guess a rumor's author from the observations of spies: colluding nodes that follow the
+ * protocol, and record who sent them each rumor. Recall and precision are defined as in Fanti et al. 2018
+ * (Dandelion++). Sans-I/O.
  */
 import type { Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../nodes.ts';
@@ -12,23 +13,27 @@ export interface Adversary {
   /** The whole topology, which the adversary knows. */
   readonly links: FriendGraph;
   /**
-   * Whether authors never publish their own rumors first. If so, the friends of the publisher are suspects, not the
-   * publisher.
+   * True with `pass: 'stem'`, where an author always hands a rumor to a proxy. The adversary then suspects the
+   * neighbours of the node that began the flood, instead of that node.
    */
   readonly stems: boolean;
 }
 
 export interface Quality {
-  /** Share of the rumors whose origin was guessed. */
+  /** Share of the rumors whose author the adversary guessed correctly. */
   readonly recall: number;
-  /** The mean over all rumors of 0 for a wrong guess, and 1/n for a right guess of a node that was guessed n times. */
+  /**
+   * Precision as in Dandelion++, the mean of a score over all rumors: 0 if the author was guessed wrongly, and 1/n if
+   * rightly, where n is the number of rumors in that round that were attributed to the same node.
+   */
   readonly precision: number;
 }
 
 /**
- * The strongest estimator. If a spy was on the stem, it suspects the first spy's predecessor. Otherwise it suspects the
- * publisher or its friends, because hop counts and the topology reveal the publisher. All suspects are equally likely.
- * A rumor that was never published has none.
+ * Lists a rumor's possible authors, all equally likely, by the strongest estimator. If a spy was on the stem (the
+ * random walk before the flood), the suspect is the node that passed the rumor to the first spy. Otherwise it is the
+ * node that began the flood, or with `stems` that node's neighbours, because hop counts and the topology reveal where a
+ * flood began. A rumor that reached no spy and was never flooded has no suspects.
  */
 export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversary): readonly NodeIndex[] {
   const spied = rumor.stem.find(({ to }) => spies.has(to));
@@ -38,19 +43,20 @@ export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversa
   return stems ? (links[publisher] ?? []) : [publisher];
 }
 
-/** Like {@link suspects}, but excludes the spies themselves. */
+/** Lists a rumor's possible authors as {@link suspects} does, but without the spies, who know that they wrote none. */
 export function honestSuspects(rumor: SimulatedRumor, adversary: Adversary): readonly NodeIndex[] {
   return suspects(rumor, adversary).filter((node) => !adversary.spies.has(node));
 }
 
-/** The timing estimator: suspects the node from which a spy first received the rumor. */
+/** The timing estimator: guesses that a rumor's author is the node from which any spy first received the rumor. */
 export function firstSuspect({ firstSpied }: SimulatedRumor): readonly NodeIndex[] {
   return firstSpied === undefined ? [] : [firstSpied.from];
 }
 
 /**
- * Makes one guess for each rumor, at random among its suspects.
- * @param round rumors per round, each with another origin. Precision counts the guesses within a round.
+ * Measures an estimator's recall and precision. It guesses each rumor's author at random among the candidates that
+ * `suspectsOf` lists.
+ * @param round the number of rumors per round, each by another author. Precision counts the guesses within a round.
  */
 export function qualityOf(
   rumors: readonly SimulatedRumor[],
@@ -74,7 +80,10 @@ export function qualityOf(
   return { recall: right / rumors.length, precision: precise / rumors.length };
 }
 
-/** Among the rumors with a spy on their stem, the share that the first spy received from the origin itself. */
+/**
+ * Among the rumors that passed a spy on their random walk before the flood (the stem), the share that the first spy
+ * received directly from the author.
+ */
 export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: ReadonlySet<NodeIndex>): number {
   const steps = rumors.flatMap(({ origin, stem }) =>
     stem
@@ -86,8 +95,8 @@ export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: Re
 }
 
 /**
- * The main suspect for several rumors with the same unknown origin. Each rumor has one vote, shared among its honest
- * suspects.
+ * Guesses the common author of several rumors by vote. Each rumor has one vote, split evenly among its possible authors
+ * that are not spies. Ties are broken at random.
  */
 export function mostSuspected(
   rumors: readonly SimulatedRumor[],

@@ -17,14 +17,17 @@ import { SimulatedRumor } from './simulated-rumor.ts';
 
 export interface GossipNetworkOptions {
   readonly targets: FriendGraph;
-  /** The neighbours of each node in the topic's overlay, which count for `anybody`. @defaultValue none */
+  /**
+   * The neighbours of each node in the topic's overlay, which `hear` and `tell` include when set to `anybody`.
+   * @defaultValue none
+   */
   readonly neighbors?: FriendGraph;
   readonly latency: Latency;
   readonly random: Random;
   readonly config: (node: NodeIndex) => GossipConfig;
   /** Nodes that follow the protocol, but record where a rumor first came from. @defaultValue none */
   readonly spies?: ReadonlySet<NodeIndex>;
-  /** Nodes that accept a rumor as its proxy, and then drop it. @defaultValue none */
+  /** Nodes that acknowledge a rumor in proxy passing, and then drop the rumor. @defaultValue none */
   readonly blackHoles?: ReadonlySet<NodeIndex>;
   /** Called for each frame between two nodes. @defaultValue nothing happens */
   readonly onFrame?: (from: NodeIndex, to: NodeIndex, bytes: number) => void;
@@ -33,8 +36,8 @@ export interface GossipNetworkOptions {
 }
 
 /**
- * The warm-up time, after which all watches are open. The longest of a million latencies is near 700 ms, and a watch
- * takes two.
+ * The warm-up time, after which all nodes have subscribed to their peers. The longest of a million link latencies is
+ * near 700 ms, and subscribing takes one round trip.
  */
 const SETTLED_MS = 10_000;
 
@@ -43,7 +46,7 @@ export class GossipNetwork implements GossipEnvironment {
   readonly spies: ReadonlySet<NodeIndex>;
   readonly blackHoles: ReadonlySet<NodeIndex>;
   readonly onFrame: Required<GossipNetworkOptions>['onFrame'];
-  /** The number of duplicate deliveries to agents. It must stay 0. */
+  /** How often a node delivered the same rumor to its agent again. Deduplication must keep this at 0. */
   repeats = 0;
   readonly #latency: Latency;
   readonly #nodes: readonly GossipNode[];
@@ -52,7 +55,7 @@ export class GossipNetwork implements GossipEnvironment {
   readonly #queue = new DiscreteEventQueue();
   #published = 0;
 
-  /** Starts all nodes, and runs until all watches are open. */
+  /** Starts all nodes, and runs until all their subscriptions to each other are open. */
   constructor({
     targets,
     neighbors = [],
@@ -138,7 +141,7 @@ export class GossipNetwork implements GossipEnvironment {
     this.#queue.runUntil(this.nowMs + ms);
   }
 
-  /** Frees all rumors so far. None may still be in flight. */
+  /** Frees the records of all rumors published so far. Call it only when no rumor is in flight. */
   forget(): void {
     this.#rumors.clear();
   }

@@ -24,7 +24,7 @@ export interface GossipEnvironment {
   readonly nowMs: number;
   readonly spies: ReadonlySet<NodeIndex>;
   readonly blackHoles: ReadonlySet<NodeIndex>;
-  /** The number of duplicate deliveries to agents. */
+  /** How often a node delivered the same rumor to its agent again. */
   repeats: number;
   at(peer: string): GossipNode;
   rumor(id: RumorId): SimulatedRumor;
@@ -44,16 +44,22 @@ interface ParsedRumor extends RelayTerms {
 }
 
 const VALID = { type: 'valid' } as const;
-/** The body of every rumor: just large enough that the exchange offers a missed rumor before sending it. */
+/**
+ * The body of every rumor: just large enough that the exchange, when a peer catches up, announces the rumor's id before
+ * sending the body.
+ */
 const BODY = new Uint8Array(40);
-/** The exchange's log holds more rumors than are in flight at once, or published during an absence, all in RAM. */
+/**
+ * The limits of the exchange's rumor log. It holds, all in RAM, more rumors than are in flight at once or are published
+ * while a node is offline.
+ */
 const LOG = {
   maxRumors: 256,
   maxBytes: Infinity,
   offerFromBytes: DEFAULT_NODE_LIMITS.offerFromBytes,
   maxAnswerBytes: Infinity,
 };
-/** A fixed hash key, since no simulated node forges ids. */
+/** The key with which the exchange hashes rumor ids. It can be fixed, since no simulated node crafts colliding ids. */
 const HASH_KEY = [0x9e3779b1, 1] as const;
 
 const reader = new RumorFrameReader();
@@ -71,7 +77,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   readonly #core: GossipCore<SimulatedRumor> | UrbitReference;
   readonly #exchange: Exchange<ParsedRumor> = new Exchange(LOG, HASH_KEY, this);
   readonly #targets: Set<PeerId> = new Set();
-  /** The pending timers, by key. Setting a key again supersedes its timer. */
+  /** The callbacks of the pending timers, by `keyOf(timer)`. Setting a timer again supersedes the earlier callback. */
   readonly #timers: Map<string, () => void> = new Map();
   #turnAtMs = Infinity;
 
@@ -207,7 +213,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     return this.#scheduleTurn();
   }
 
-  /** Urbit's rules have no exchange: every subscriber gets a copy, including the peer that sent the rumor. */
+  /** Floods a rumor as Urbit does, without the exchange: every subscriber gets a copy, even the rumor's sender. */
   #flood(rumor: SimulatedRumor, hops: number): void {
     for (const other of this.subscribers) {
       this.#network.send(this, other, () => {
@@ -226,7 +232,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     });
   }
 
-  /** Whether this node accepts a rumor as its proxy. A black hole accepts it, and drops it. */
+  /** Whether this node agrees to be a rumor's proxy. A black hole, a malicious proxy, agrees and drops the rumor. */
   #acceptsPass(rumor: SimulatedRumor, hops: number, from: GossipNode): boolean {
     this.#spy(rumor, from);
     if (this.#network.blackHoles.has(this.index)) return true;
@@ -258,7 +264,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     if (this.#network.spies.has(this.index)) rumor.firstSpied ??= { from: from.index, to: this.index };
   }
 
-  // The exchange's turns and its port.
+  // The scheduling of the exchange's turns, and the methods of `ExchangeIo`, which the exchange calls.
 
   #scheduleTurn(ms = 0): void {
     const atMs = this.#network.nowMs + ms;
@@ -320,12 +326,13 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   }
 
   remembers(): boolean {
-    return false; // The log reaches back further than any rumor in flight.
+    return false; // No seen-set is needed: the exchange's rumor log outlasts any rumor in flight.
   }
 
-  load(): void {} // All rumors are in RAM.
+  load(): void {} // Nothing to load from disk: all rumors are in RAM.
 
-  // Losses need no handling: they show as rumors that a node never received.
+  // The exchange's reports of lost or skipped rumors need no handling: the figures count rumors that a node never
+  // received.
   lost(): void {}
   missed(): void {}
   lagged(): void {}

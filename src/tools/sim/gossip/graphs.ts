@@ -13,14 +13,17 @@ export type FriendGraph = readonly (readonly number[])[];
 export const GRAPH_NAMES = ['small-world', 'holme-kim', 'regular', 'overlay'] as const;
 export type GraphName = (typeof GRAPH_NAMES)[number];
 
-/** Share of the edges of a small world that lead to a random node (our choice). */
+/** Share of the edges of a Watts-Strogatz graph that are rewired to a random node (our choice). */
 const REWIRED_SHARE = 0.1;
 /**
  * The probability of triad formation in the Holme-Kim model (our choice: the clustering is then 0.16, near the 0.15 of
  * Facebook in New Orleans, KONECT).
  */
 const TRIAD_SHARE = 0.5;
-/** Random switches per edge of a regular graph. After about ten, nothing of the ring is left. */
+/**
+ * Random edge switches per edge when a ring lattice is shuffled into a random regular graph. After about ten, nothing
+ * of the ring is left.
+ */
 const SWITCHES_PER_EDGE = 10;
 
 /**
@@ -51,7 +54,7 @@ export function smallWorld(nodes: number, degree: number, random: Random): Frien
 export function holmeKim(nodes: number, degree: number, random: Random): FriendGraph {
   const each = degree / 2;
   const friends = sets(nodes);
-  // Has each node once for each of its edges, so a random pick prefers popular nodes.
+  // `ends` lists each node once for each of its edges, so a random pick from it prefers popular nodes.
   const ends: number[] = Array.from({ length: each }, (_, node) => node);
   for (let node = each; node < nodes; node += 1) {
     const mine = friends[node] as Set<number>;
@@ -101,7 +104,8 @@ export function randomRegular(nodes: number, degree: number, random: Random): Fr
 }
 
 /**
- * Matches two numeric ids, as in most published lists. Some separate the ids by a space, and further columns by a tab.
+ * Matches two numeric node ids at the start of a line, as in most published edge lists. Some lists separate the ids by
+ * a space, and further columns by a tab.
  */
 const TWO_NUMBERS = /^\s*(\d+)[\s,;]+(\d+)(?![^\s,;])/;
 const QUOTED = /"[^"]*"/g;

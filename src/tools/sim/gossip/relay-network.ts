@@ -21,7 +21,7 @@ interface RelayNode {
   /** The friends that hold a reservation at this node. */
   readonly reservations: Set<NodeIndex>;
   hasLeft: boolean;
-  /** A token for the node's latest timer. Earlier timers are ignored. */
+  /** Identifies the node's latest timer, so that a superseded timer does nothing when it fires. */
   timer: object | undefined;
 }
 
@@ -76,12 +76,12 @@ export class RelayNetwork {
     }
   }
 
-  /** The remaining nodes at which a friend holds a reservation. */
+  /** The remaining nodes at which at least one friend holds a relay reservation. */
   get relays(): readonly NodeIndex[] {
     return [...this.#nodes.keys()].filter((node) => this.reservationsAt(node) > 0 && !this.#nodes[node]!.hasLeft);
   }
 
-  /** Counts the reservations held at a node. */
+  /** Counts the friends that hold a relay reservation at a node. */
   reservationsAt(node: NodeIndex): number {
     return this.#nodes[node]!.reservations.size;
   }
@@ -111,7 +111,10 @@ export class RelayNetwork {
     for (const effect of this.#nodes[index]!.people.step(input, this.#queue.nowMs)) this.#perform(index, effect);
   }
 
-  /** Performs only timers and reservations: simulated links last until a node leaves for good. */
+  /**
+   * Performs only the connection manager's effects for timers and relay reservations, since simulated links last until
+   * a node leaves for good.
+   */
   #perform(index: NodeIndex, effect: ConnectionEffect): void {
     const simulated = this.#nodes[index]!;
     const later = (delayMs: number, run: () => void): void => this.#queue.add(this.#queue.nowMs + delayMs, run);

@@ -10,19 +10,21 @@ export interface RumorHop {
 
 export class SimulatedRumor {
   readonly id: RumorId;
-  /** The rumor's id as it appears in frames. It begins with the rumor's number. */
+  /** The rumor's id as it appears in frames. It begins with the rumor's index in the simulation, for look-ups. */
   readonly bytes: Uint8Array = new Uint8Array(HALF_ID_BYTES);
   readonly origin: NodeIndex;
-  /** The hop count on the wire at the first publication. */
+  /** The remaining hops that the rumor carries on the wire when its flood begins. */
   readonly hops: number;
   readonly publishedMs: number;
   /** The stem phase: the hops from proxy to proxy before publication. */
   readonly stem: RumorHop[] = [];
-  /** The nodes that published the rumor with its full hop count, in order. Forwarders use a lower count. */
+  /**
+   * The nodes that began a flood of the rumor, in order. They send it with the full hop count, forwarders with less.
+   */
   readonly publishers: NodeIndex[] = [];
   /** The hop on which a spy first received the rumor. */
   firstSpied: RumorHop | undefined;
-  /** Received copies with the payload. `headers` counts those without. */
+  /** The number of copies with the payload that all nodes received. `headers` counts the copies without a payload. */
   payloads = 0;
   headers = 0;
   /** The number of agents that received the rumor, excluding the origin's. */
@@ -45,7 +47,7 @@ export class SimulatedRumor {
     if (hops === this.hops && !this.publishers.includes(node)) this.publishers.push(node);
   }
 
-  /** Records a delivery by a node's exchange. @returns false if it is a duplicate */
+  /** Records that a node's exchange delivered this rumor. @returns false if that exchange had delivered it before */
   hand(node: NodeIndex): boolean {
     this.#handed[node]! += 1;
     return this.#handed[node] === 1;

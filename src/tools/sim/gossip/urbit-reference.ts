@@ -1,6 +1,6 @@
 /**
- * The rules of Urbit's `/lib/gossip`, unchanged, as a baseline for hearsay's. It omits what the simulation lacks:
- * config changes, unknown kinds and schemas. Sans-I/O.
+ * The rules of Urbit's `/lib/gossip`, unchanged, as a baseline for hearsay's rules. This implementation omits what the
+ * simulation lacks: config changes, unknown kinds of rumor, and schemas. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -86,14 +86,20 @@ export class UrbitReference {
     this.#effects.push({ type: 'Watch', peer });
   }
 
-  /** The first copy wins. See test/rules.md#longer-reach for ours. */
+  /**
+   * Forwards only the first copy of a rumor, even if a later one has more hops left. hearsay differs: see
+   * test/rules.md#longer-reach.
+   */
   #onRumor(rumor: SimulatedRumor, hops: number, from: PeerId): void {
     this.#misses.delete(from);
     this.#deliver(rumor, from);
     if (hops > 0 && !this.#shared.has(rumor.id)) this.#emit(rumor, hops - 1, from);
   }
 
-  /** A known rumor is dropped, but the sender believes that it was passed on. See test/rules.md#loops for ours. */
+  /**
+   * Handles a rumor passed to this node as a proxy. A known rumor is dropped, but the sender believes that it was
+   * passed on. hearsay differs: see test/rules.md#loops.
+   */
   #poked(rumor: SimulatedRumor, hops: number, from: PeerId): void {
     if (!this.#circle.mayHear(this.#self.config.hear, from))
       return void this.#effects.push({ type: 'Refuse', reason: 'gossip-rejected' });
@@ -142,7 +148,10 @@ export class UrbitReference {
     );
   }
 
-  /** Takes an acknowledgement as proof of publication. See test/rules.md#silent-proxies for ours. */
+  /**
+   * Takes a proxy's acknowledgement as proof that it published the rumor. hearsay does not: see
+   * test/rules.md#silent-proxies.
+   */
   #answered(id: RumorId, proxy: PeerId, refused: boolean): void {
     if (refused) return this.#failed(id, proxy);
     this.#misses.delete(proxy);

@@ -24,18 +24,18 @@ export interface KeeperEndpoint {
   readonly id: PeerId;
   state(shelf: string): KeeperStoreState;
   summary(shelf: string, chain: string): Uint8Array;
-  /** @returns the items after `after`, and the number of the last one */
+  /** @returns a chain's items with sequence numbers above `after`, and the sequence number of the last one */
   items(shelf: string, chain: string, after: number): readonly [items: readonly Uint8Array[], last: number];
   /** @returns the reason if the keeper refuses the item */
   put(src: PeerId, put: Put): string | undefined;
   close(shelf: string): void;
-  /** Lets a Byzantine keeper replace a state notification with any list of states. */
+  /** Lets a Byzantine keeper lie to subscribers: it replaces the true state of a store with any list of states. */
   twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
 }
 
 /** The interval of a keeper client's tick, as in a real node. */
 export const TICK_MS = 5_000;
-/** The bound on events at one instant, far above any real run. Reaching it means a livelock. */
+/** The most events at one virtual instant, far above any correct run. Reaching this bound means a livelock. */
 const MAX_STEPS = 10_000;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
 const LIMITS: KeeperStoreLimits = {
@@ -94,7 +94,8 @@ export class KeeperNetwork {
       for (const member of this.members) {
         if (!member.isOnline) continue;
         member.keeping.tick(this.nowMs);
-        // Each member's tick settles before the next one's, since real members do not tick simultaneously.
+        // Run all events caused by one member's tick before the next member ticks, since real members do not tick
+        // simultaneously.
         this.settle();
       }
     }
@@ -105,7 +106,10 @@ export class KeeperNetwork {
     this.#queue.push(run);
   }
 
-  /** Queues a reply before the notifications that its request causes, as a node does. @param run returns the reply */
+  /**
+   * Queues a keeper's reply to a request ahead of the notifications that the request causes, as a real node does.
+   * @param run handles the request, and returns the function that delivers the reply
+   */
   answerFirst(run: () => () => void): void {
     const { length } = this.#queue;
     const answer = run();
@@ -118,7 +122,7 @@ export class KeeperNetwork {
     assert(steps < MAX_STEPS || this.#queue.length === 0, 'members and keepers come to rest');
   }
 
-  /** Sends a store's state to all members who subscribe to that store. */
+  /** Sends the state of one of a keeper's stores to all members who subscribe to that store. */
   publish(keeper: KeeperEndpoint, shelf: string, state: KeeperStoreState): void {
     for (const member of this.members) {
       if (!member.follows(keeper.id, shelf)) continue;
@@ -132,7 +136,7 @@ export class SimulatedClient {
   readonly id: PeerId;
   readonly #network: KeeperNetwork;
   readonly #replicas: ReadonlyMap<string, Replica>;
-  /** The member's cursor in each chain. It stands for the disk, so it survives `restart`. */
+  /** How far the member has read each of the keepers' chains. The map stands for the disk, so it survives `restart`. */
   readonly #progress = new Map<string, ChainCursor | undefined>();
   /** The keeper of each store that this member subscribes to. */
   readonly #followed = new Map<string, PeerId>();
@@ -165,7 +169,7 @@ export class SimulatedClient {
     this.keeping.use(keepers, this.#network.nowMs);
   }
 
-  /** Uploads a replica early, as after the user has sent a message. */
+  /** Uploads a replica's changes to the keepers without waiting for a tick, as after the user has sent a message. */
   hurry(name: string): void {
     this.keeping.hurry(this.#network.nowMs, name);
     if (this.isOnline) this.#network.settle();
@@ -199,7 +203,7 @@ export class SimulatedClient {
     });
   }
 
-  /** Queues a keeper's action, which is dropped if the link is lost first. */
+  /** Queues a request to a keeper or a reply from it. The event is dropped if the link to that keeper is lost first. */
   #answer(keeper: PeerId, run: () => void): void {
     this.#network.later(this.#answered(keeper, run));
   }
@@ -296,7 +300,7 @@ export class HonestKeeper implements KeeperEndpoint {
     );
   }
 
-  /** Runs the keeper's daily expiry. */
+  /** Deletes the keeper's expired stores and superseded items, as a real keeper does daily. */
   tidy(): void {
     this.#write(this.#shelves.tidy(this.#network.nowMs));
   }

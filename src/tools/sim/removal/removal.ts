@@ -1,7 +1,7 @@
 /**
- * `removal`: six members are never online together, and sync only through a keeper. One is removed, and turns
- * malicious. Measures what the removed member still reads, and what the others lose. A second run adds a colluding
- * keeper, which about once a day rolls back to its state before the removal.
+ * The scenario `removal`: six members of a group are never online together, and sync only through a keeper. One is
+ * removed, and turns malicious. Measures what the removed member still reads, and what the others lose. A second run
+ * adds a colluding keeper, which about once a day rolls back to its state before the removal.
  */
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
@@ -17,8 +17,9 @@ export interface RemovalFigures {
   readonly lost: number;
   readonly expected: number;
   /**
-   * With a colluding keeper: `readWithHelp` is as `read`, `lateWithHelp` counts the deliveries missing before all
-   * members finally meet, and `lostWithHelp` those still missing afterwards.
+   * The run with a keeper that colludes with the removed member: `readWithHelp` counts the same as `read`.
+   * `lateWithHelp` counts the deliveries missing before all members sync directly at the end of the run, and
+   * `lostWithHelp` those still missing afterwards.
    */
   readonly readWithHelp: number;
   readonly lostWithHelp: number;
@@ -30,7 +31,10 @@ export interface RemovalFigures {
 interface Count {
   read: number;
   expected: number;
-  /** Deliveries missing before all members finally meet. `lost` counts those still missing afterwards. */
+  /**
+   * Deliveries missing before all members sync directly at the end of the run. `lost` counts those still missing
+   * afterwards.
+   */
   missing: number;
   lost: number;
   warned: number;
@@ -115,7 +119,8 @@ function missingAt(members: readonly SimulatedMember[], sent: readonly string[])
 }
 
 /**
- * The removed member reads all it can, removes the others, overwrites its stores with garbage, and floods mailboxes.
+ * Runs the removed member's attack: it reads all it can, tries to remove the other members, overwrites the keeper's
+ * stores that it knows with garbage, and floods the others' mailboxes.
  */
 function attack(
   removed: SimulatedMember,

@@ -1,4 +1,7 @@
-/** A group member with the real core, real keys and a simulated disk, and the keeper through which it syncs. */
+/**
+ * A group member with the real `GroupCore`, real cryptography and a simulated disk, and the keeper through which it
+ * syncs.
+ */
 import { primitives } from '../../../base/crypto/index.ts';
 import * as earlierRules from '../../../groups/membership/legacy-rules-chunk.ts';
 import { GroupCore } from '../../../groups/core/group-core.ts';
@@ -20,7 +23,7 @@ import type { KeeperCodec } from '../keepers/keeper-network.ts';
 
 const KEEPER = 'c'.repeat(64) as PeerId;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
-/** The same limits as in the keeper's agent. */
+/** The mailbox limits of a real keeper's agent. */
 const MAILBOX_LIMITS = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096, keptMs: MONTH_MS };
 
 /** A keeper with encrypted stores and mailboxes, which can roll back to a snapshot. */
@@ -96,7 +99,10 @@ export class SimulatedMember {
     return new Set(all.type === 'all' ? all.entries.map(({ data }) => data) : []);
   }
 
-  /** Restarts the member from its disk for one session with the keeper. @param run the user's actions */
+  /**
+   * Restarts the member from its disk and syncs it with the keeper before and after the user's actions.
+   * @param run the user's actions
+   */
   visit(run: (core: GroupCore) => void): void {
     this.#begin();
     this.#requests.length = 0;

@@ -8,24 +8,24 @@ import { flood, graphOf } from '../graph-stats.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
-/** The figures of `absence`. Each message counts once for every node within `hops`. */
+/** The figures of `absence`. Each message counts once for every node within `hops` links of its author. */
 export interface AbsenceFigures {
   /** Messages that nodes missed while they were away, and got later. */
   readonly missed: number;
   /** Messages that nodes never got. */
   readonly missing: number;
-  /** Messages that agents got twice. */
+  /** Messages that a node delivered to its agent more than once. */
   readonly repeated: number;
   /** Copies sent during catch-up, to any node, per missed message. */
   readonly copiesPerMissed: number;
 }
 
 const DEFAULT_HOPS = 5;
-/** The time after which every online node has a message. */
+/** The time allowed for a message to reach every online node. A later arrival counts as catching up. */
 const SPREAD_MS = 30_000;
 /** The interval between two swaps, in which one node returns and another leaves. */
 const CHANGE_MS = 2_000;
-/** The length of an absence, in messages. */
+/** How long a node stays offline, measured in messages published meanwhile. */
 const ABSENCE = 10;
 
 export function runAbsence(options: ScenarioOptions): ScenarioOutcome<AbsenceFigures> {

@@ -1,4 +1,7 @@
-/** `churn`: in every cycle some nodes leave the overlay, half of them by crashing, and as many join. Sans-I/O. */
+/**
+ * `churn`: in every cycle (one HyParView shuffle interval) some nodes leave the overlay, half of them by crashing, and
+ * as many join. Sans-I/O.
+ */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-stats.ts';
@@ -15,7 +18,7 @@ export interface ChurnFigures {
 }
 
 const SETTLE_CYCLES = 10;
-/** As in the Plumtree paper: 100 cycles, each with 50 of 10,000 nodes. */
+/** The length of the run, as in the Plumtree paper: 100 cycles, each of which replaces 50 of 10,000 nodes. */
 const CHURN_CYCLES = 100;
 
 export function runChurn(options: ScenarioOptions): ScenarioOutcome<ChurnFigures> {

@@ -5,23 +5,23 @@ import type { NodeIndex } from '../nodes.ts';
 import type { FriendGraph, GraphName } from '../gossip/graphs.ts';
 import { SimulatedNetwork } from '../simulated-network.ts';
 
-/** Scenarios ignore options that they do not use. */
+/** The options of all scenarios. Each scenario ignores those that it does not use. */
 export interface ScenarioOptions {
-  /** Honest nodes at the start, 2 to 1,000,000. */
+  /** The number of nodes at the start, not counting attackers, 2 to 1,000,000. */
   readonly nodes: number;
   /** The random seed, 0 to 2^32 - 1. The same seed gives the same run. */
   readonly seed: number;
-  /** The number of messages to measure with. */
+  /** The number of test messages from which a scenario computes its figures. */
   readonly messages: number;
   /** `crash`: shares of the nodes that crash at once, one run for each. */
   readonly shares: readonly number[];
-  /** `partition`: how long the halves are apart, in minutes. `sybils`: how many minutes to measure. */
+  /** `partition`: how long the network stays split, in minutes. `sybils`: how many minutes to measure. */
   readonly cycles: number;
   /** `eclipse` and `sybils`: attackers for each honest node, 0 to 10. */
   readonly attackers: number;
   /** `eclipse`: how many nodes are attacked. @defaultValue all */
   readonly targets?: number | undefined;
-  /** `churn`: share of the nodes that is replaced in each cycle. */
+  /** `churn`: share of the nodes that is replaced in each cycle (one HyParView shuffle interval). */
   readonly churn: number;
   /** `absence`: share of the nodes that are offline at any time. `doors`: share of the relays that leave. */
   readonly away: number;
@@ -39,7 +39,7 @@ export interface ScenarioOptions {
    * `reach`, `pass`, `absence` and `doors`: friends per node, an even number. An overlay and your own graph ignore it.
    */
   readonly degree: number;
-  /** `reach`, `pass` and `absence`: adds the links of an overlay to the graph. */
+  /** `reach`, `pass` and `absence`: adds the links of a HyParView overlay to the friend graph. */
   readonly overlay: boolean;
   /**
    * `reach`, `pass`, `absence` and `doors`: `hops` in everybody's gossip config, 1 to 15.
@@ -52,15 +52,15 @@ export interface ScenarioOptions {
    */
   readonly relay: 'farthest' | 'reference';
   /**
-   * `pass`: `pass` in everybody's gossip config, where `coin` is `true`, or `reference` for the rules of Urbit's
-   * library.
+   * Scenario `pass`: the value of `pass` in every node's gossip config, where `coin` means `true` and `off` means
+   * `false`. `reference` follows the rules of Urbit's library instead.
    */
   readonly pass: 'coin' | 'stem' | 'off' | 'reference';
-  /** `pass`: share of the nodes that spy. */
+  /** `pass`: share of the nodes that collude to identify the authors of rumors. */
   readonly spies: number;
-  /** `pass`: share of the nodes that drop every rumor passed to them. */
+  /** `pass`: share of the nodes that drop every rumor that they get as a proxy. */
   readonly blackHoles: number;
-  /** `pass`: messages that the spies can link to one unknown author, 1 to 1,000. */
+  /** `pass`: the number of messages that the spies know to have the same unknown author, 1 to 1,000. */
   readonly linked: number;
   /** Called now and then with the progress of the run. */
   readonly progress: (text: string) => void;
@@ -71,7 +71,10 @@ export interface ScenarioOutcome<Figures> {
   readonly figures: Figures;
 }
 
-/** Time between two joins, in ms. Short enough that ten thousand nodes join before the first link becomes an anchor. */
+/**
+ * Time between two joins, in ms. Short enough that ten thousand nodes join before any link is old enough to be an
+ * anchor, which new peers cannot displace (test/rules.md#anchors).
+ */
 const JOIN_GAP_MS = 10;
 
 export function newNetwork({ seed, latencyMs, jitter, loss }: ScenarioOptions): SimulatedNetwork {
@@ -95,7 +98,7 @@ export function joinThrough(network: SimulatedNetwork, contact: NodeIndex): Node
   return node;
 }
 
-/** A network whose nodes have joined one by one through the first, and then settled for `cycles` cycles. */
+/** A network whose nodes have joined one by one through node 0, and then run for `cycles` shuffle intervals. */
 export function grownNetwork(options: ScenarioOptions, cycles: number): SimulatedNetwork {
   const { nodes, progress } = options;
   const network = newNetwork(options);

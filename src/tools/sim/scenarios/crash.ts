@@ -10,13 +10,13 @@ import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface Crash {
   readonly share: number;
-  /** Mean share of the survivors that a message reaches, over ten seconds. */
+  /** Mean share of the surviving nodes that a message reaches, over the messages sent 5 to 15 s after the crash. */
   readonly reliabilityMean: number;
-  /** Share of the survivors that the first message reaches. */
+  /** Share of the surviving nodes that the first message after the crash reaches. */
   readonly reliabilityFirst: number;
   /**
-   * Cycles until 99.99 % of the survivors are connected again. 0: before the first message. `null`: not within 50
-   * cycles.
+   * Cycles (shuffle intervals) until 99.99 % of the survivors are connected again. 0: before the first message. `null`:
+   * not within 50 cycles.
    */
   readonly cyclesToHeal: number | null;
 }
@@ -25,14 +25,14 @@ export interface CrashFigures {
   readonly crashes: readonly Crash[];
 }
 
-/** The cycles before the crash, as in the HyParView paper. */
+/** The shuffle intervals for which the overlay settles before the crash, as in the HyParView paper. */
 const SETTLE_CYCLES = 50;
 /**
- * The time from the crash to the first message. Nodes notice within 0.1 s, and may then have to try a whole passive
- * view of dead peers.
+ * The time from the crash to the first message. Nodes notice the crash within 0.1 s, and may then have to try a whole
+ * passive view of dead peers.
  */
 const FIRST_MESSAGE_MS = 5_000;
-/** All messages are sent within this time: far less than a cycle, as in the HyParView paper. */
+/** All test messages are sent within this time: far less than a shuffle interval, as in the HyParView paper. */
 const MESSAGES_MS = 10_000;
 const MAX_HEAL_CYCLES = 50;
 const HEALED_SHARE = 0.9999;
@@ -42,7 +42,7 @@ export function runCrash(options: ScenarioOptions): ScenarioOutcome<CrashFigures
   const crashes: Crash[] = [];
   for (const share of options.shares) {
     const progress = (text: string): void => options.progress(`${share * 100} %: ${text}`);
-    // The same seed gives the same overlay for each share.
+    // The same seed gives the same overlay for each share of crashed nodes.
     const network = grownNetwork({ ...options, progress }, SETTLE_CYCLES);
     crashes.push(crashOf(network, share, options.messages, progress));
     trace.addHash(network.trace);

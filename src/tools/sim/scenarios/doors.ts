@@ -15,8 +15,8 @@ export interface DoorsFigures {
   /** Share of the friendships that have a direct or a relayed link. */
   readonly linkedShare: number;
   /**
-   * `linkedShare` just after some relays left for good; `linkedShareHealed` is an hour later. Both count only
-   * friendships among the remaining nodes.
+   * Share of the friendships that have a link just after some relays left for good. `linkedShareHealed` is that share
+   * an hour later. Both count only friendships among the remaining nodes.
    */
   readonly linkedShareAfterLoss: number;
   readonly linkedShareHealed: number;
@@ -26,7 +26,7 @@ export interface DoorsFigures {
 }
 
 const DEFAULT_HOPS = 2;
-/** The time after which all nodes have asked their friends for reservations. */
+/** The time after which all nodes have asked their friends for relay reservations. */
 const SETTLED_MS = 60_000;
 const HOUR_MS = 3_600_000;
 /** The interval between two messages, long enough that they do not overlap. */

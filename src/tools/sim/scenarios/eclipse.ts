@@ -12,20 +12,21 @@ import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 export interface EclipseFigures {
   /** Share of the attacked nodes that are left without an honest neighbour. */
   readonly eclipsedShare: number;
-  /** Share of the initial honest nodes in the largest component, counting honest links only. */
+  /** Share of the initial honest nodes in the largest component, counting only links between honest nodes. */
   readonly giantComponentShare: number;
   /** Share of attackers among the neighbours of the attacked nodes. */
   readonly attackerShareOfActive: number;
   /**
-   * Share of the newcomers that are in the largest honest component ten seconds after they asked to join. They do not
-   * stay long: during the flood only guest slots are free, and the attackers retake those within minutes.
+   * Share of the newcomers that are in the largest honest component ten seconds after they asked to join. Newcomers do
+   * not stay connected for long: during the attack they only get those slots of an active view that can be displaced,
+   * and the attackers retake such slots within minutes.
    */
   readonly newcomersJoinedShare: number;
 }
 
 const SETTLE_CYCLES = 10;
 const ATTACK_CYCLES = 100;
-/** Honest newcomers, as a share of the nodes. They are spread over the attack. */
+/** The honest nodes that join during the attack, as a share of the initial nodes. Their joins are evenly spaced. */
 const NEWCOMER_SHARE = 0.1;
 /** The time that a newcomer gets to join. A Join, its random walks and their dials take about one second. */
 const JOINED_AFTER_MS = 10_000;
@@ -66,7 +67,7 @@ export function runEclipse(options: ScenarioOptions): ScenarioOutcome<EclipseFig
   };
 }
 
-/** The largest component, counting honest links only. */
+/** Returns the overlay's largest connected component, counting only links between honest nodes. */
 function honestGiant(
   network: SimulatedNetwork,
   nodes: number,

@@ -12,7 +12,7 @@ import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { grownNetwork } from './common.ts';
 import type { ScenarioOptions } from './common.ts';
 
-/** The cycles after which the overlay's metrics hardly change. */
+/** The number of shuffle intervals after which the overlay's metrics hardly change. */
 const SETTLE_CYCLES = 10;
 
 export interface Topology extends Required<Pick<GossipNetworkOptions, 'targets' | 'neighbors'>> {

@@ -16,19 +16,20 @@ import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 /** The figures of `keepers`. Shares are of all expected deliveries: pairs of a message and another member. */
 export interface KeepersFigures {
   /**
-   * Share delivered within a day without a keeper, if each member is online at a fixed hour. `dailyShare` has one
-   * keeper that is always on, and `dailyPartTimeShare` four that are each on for 8 h.
+   * Share of the deliveries made within a day without a keeper, if each member is online at a fixed hour. `dailyShare`
+   * is that share with one keeper that is always online, and `dailyPartTimeShare` with four keepers that are each
+   * online for 8 h a day.
    */
   readonly dailyAloneShare: number;
   readonly dailyShare: number;
   readonly dailyPartTimeShare: number;
   /**
-   * Share delivered within a day with one keeper, if members are online at a random hour each day. `anyHourOnlineShare`
-   * is the share whose receiver was online within that day.
+   * Share of the deliveries made within a day with one keeper, if members are online at a random hour each day.
+   * `anyHourOnlineShare` is the share whose receiver was online within that day.
    */
   readonly anyHourShare: number;
   readonly anyHourOnlineShare: number;
-  /** Like `anyHourShare`, but within two days. */
+  /** Share of the deliveries made within two days with one keeper, if members are online at a random hour each day. */
   readonly anyHourTwoDaysShare: number;
   /** Duplicate deliveries. `lost` counts deliveries that never happened although a keeper was always on. */
   readonly repeated: number;

@@ -13,12 +13,12 @@ export interface OverlayFigures {
   /** Share of nodes with a full active view. */
   readonly fullDegreeShare: number;
   readonly lastDeliveryHopMean: number;
-  /** Copies of a flooded message that a node receives. */
+  /** The mean number of copies of one flooded message that a node receives. */
   readonly copiesPerNode: number;
   readonly components: number;
 }
 
-/** The cycles before measuring, as in the HyParView paper. */
+/** The shuffle intervals for which the overlay settles before it is measured, as in the HyParView paper. */
 const SETTLE_CYCLES = 50;
 const MAX_EXACT_NODES = 10_000;
 const SAMPLED_SOURCES = 1_000;

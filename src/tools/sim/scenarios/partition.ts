@@ -6,11 +6,11 @@ import { grownNetwork, runCycles } from './common.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface PartitionFigures {
-  /** Whether all nodes are connected five minutes after the repair. */
+  /** Whether all nodes are connected five minutes after the partition ends. */
   readonly remerged: boolean;
-  /** Time from the repair until all nodes were connected; `null`: never. */
+  /** Time from the end of the partition until all nodes were connected; `null`: never. */
   readonly remergeMs: number | null;
-  /** Neighbours in the other half per node, five minutes after the repair. */
+  /** A node's mean number of neighbours in the other half of the network, five minutes after the partition ends. */
   readonly crossLinksPerNode: number;
 }
 

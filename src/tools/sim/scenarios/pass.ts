@@ -1,6 +1,6 @@
 /**
  * `pass`: measures how well proxy passing hides an author, and what it costs. It runs one topology twice: with spies,
- * who look for the authors, and with black holes, which drop every rumor passed to them. Sans-I/O.
+ * who look for the authors, and with black holes, which drop every rumor that they get as a proxy. Sans-I/O.
  */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
@@ -26,50 +26,71 @@ import type { Topology } from './gossip-setup.ts';
 
 export interface PassFigures {
   /**
-   * Share of the origins that spies who know the topology identify from one rumor each. gossip/first-spy.ts defines
-   * this and `precision`.
+   * Share of the rumors whose author is identified by spies (colluding nodes) who know the topology and see one rumor
+   * at a time. gossip/first-spy.ts defines `recall` and `precision`.
    */
   readonly recall: number;
   readonly precision: number;
-  /** Recall of spies who never suspect each other. `sharperPrecision` is their precision. */
+  /**
+   * Share of the rumors whose author the spies identify if they rule out each other as authors. `sharperPrecision` is
+   * the precision of those guesses.
+   */
   readonly sharperRecall: number;
   readonly sharperPrecision: number;
-  /** Recall of spies who only know when they got the rumor, and from whom. `timingPrecision` is their precision. */
+  /**
+   * Share of the rumors whose author the spies identify if they only know when they got a rumor, and from whom.
+   * `timingPrecision` is the precision of those guesses.
+   */
   readonly timingRecall: number;
   readonly timingPrecision: number;
-  /** Among the rumors with a spy on their stem, the share that the first spy received from the origin itself. */
+  /**
+   * Among the rumors that passed a spy on their random walk before the flood (the stem), the share that the first spy
+   * received directly from the author.
+   */
   readonly predecessorIsOrigin: number;
-  /** Share of the origins that spies who never suspect each other identify from `linked` rumors each. */
+  /**
+   * Share of the authors that the spies identify from `linked` rumors known to have the same author. The spies rule out
+   * each other as authors.
+   */
   readonly identifiedAfter: number;
-  /** Share of an origin's own pals that get its rumor. */
+  /** Share of an author's direct peers, pals or overlay neighbours, that get the author's rumor. */
   readonly ownPalsShareReached: number;
-  /** With black holes: share of the rumors that are never published. */
+  /** With black holes (proxies that drop rumors): share of the rumors that are never flooded. */
   readonly lossShare: number;
-  /** With black holes: share of the nodes within `hops` of the first publisher that get the rumor. */
+  /**
+   * With black holes (proxies that drop rumors): share of the nodes that get a rumor, among those within `hops` of the
+   * node that first flooded it.
+   */
   readonly heardShare: number;
-  /** With black holes: share of the rumors that the origin publishes itself, alone or after others. */
+  /**
+   * With black holes (proxies that drop rumors): share of the rumors that the author floods itself, whether or not
+   * another node did so first.
+   */
   readonly originPublishedShare: number;
   /**
-   * With black holes: the median delay until a node gets a rumor. One late rumor is late for all nodes, so with few
-   * rumors `delayP99Ms` is noisy.
+   * With black holes (proxies that drop rumors): the median delay until a node gets a rumor. One late rumor is late for
+   * all nodes, so with few rumors `delayP99Ms` is noisy.
    */
   readonly delayP50Ms: number;
   readonly delayP99Ms: number;
 }
 
 /**
- * Enough hops for 10,000 nodes. A rumor published at the end of its stem has to reach its origin (see
+ * Enough hops for 10,000 nodes. A rumor floods from the end of its random walk, and has to get back to its author (see
  * docs/concepts/proxy-passing.md).
  */
 const DEFAULT_HOPS = 10;
-/** The interval between two rumors. `LINKED_APART_MS` applies to linked ones. */
+/** The interval between two rumors. `LINKED_APART_MS` applies to a series of rumors by the same author. */
 const APART_MS = 10_000;
 const LINKED_APART_MS = 1_000;
-/** The time for a batch to finish spreading: twice the longest embargo. */
+/**
+ * The time for a batch of rumors to finish spreading: about twice the longest embargo, the time after which a node that
+ * passed a rumor to a proxy floods the rumor itself.
+ */
 const SETTLE_MS = 240_000;
-/** Rumors per batch. The network frees them after each batch. */
+/** The most rumors per batch. The simulated network frees its rumor records after each batch, to bound memory. */
 const BATCH = 1_000;
-/** The number of origins of linked rumors. With this many, a figure of 0.14 is accurate to 0.05. */
+/** The most authors sampled for `identifiedAfter`. With this many, a share of 0.14 is accurate to 0.05. */
 const LINKED_ORIGINS = 200;
 
 export function runPass(options: ScenarioOptions): ScenarioOutcome<PassFigures> {
@@ -168,7 +189,7 @@ function withBlackHoles(
   };
 }
 
-/** Splits the nodes at random: a share of them, and the others. */
+/** Picks a random share of the nodes. Returns the chosen nodes and the remaining ones. */
 function drawn(
   nodes: number,
   share: number,
@@ -195,7 +216,10 @@ const PASS: Readonly<Record<ScenarioOptions['pass'], GossipConfig['pass']>> = {
   reference: true,
 };
 
-/** Lists each origin once per round, for as many rounds as `messages` rumors need. */
+/**
+ * Lists the author of each rumor to publish: every node of `people` once per round, until there are at least `messages`
+ * rumors.
+ */
 function roundsOf(people: readonly NodeIndex[], messages: number): NodeIndex[] {
   return Array<readonly NodeIndex[]>(Math.ceil(messages / people.length))
     .fill(people)

@@ -9,18 +9,18 @@ import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 /** The figures of `reach`, as means over all messages. "Per node" counts only the nodes within `hops`. */
 export interface ReachFigures {
-  /** Share of the nodes within `hops` that received the rumor. */
+  /** Share of the nodes within `hops` links of the author that received the rumor. */
   readonly ballShareReached: number;
   /** Share of all nodes but the author that received the rumor. */
   readonly nodesShareReached: number;
-  /** Copies sent with their payload. */
+  /** Copies of a rumor that were sent with the payload, per node within `hops` of the author. */
   readonly payloadCopiesPerNode: number;
   /**
-   * Copies per node in a flood over equally slow links. There every first copy takes a shortest path, so no flood needs
-   * fewer.
+   * The baseline: copies per node in a flood over equally slow links. There every first copy takes a shortest path, so
+   * no flood needs fewer.
    */
   readonly floodCopiesPerNode: number;
-  /** Headers sent without a payload. */
+  /** Headers of a rumor that were sent without the payload, per node within `hops` of the author. */
   readonly controlPerNode: number;
 }
 

@@ -20,12 +20,15 @@ export interface StrangersFigures {
   /** The median time until a member has a neighbour, once its topic has two members. `mostFoundMs` is the maximum. */
   readonly medianFoundMs: number;
   readonly mostFoundMs: number;
-  /** The mean number of strangers that a node dialled. Introductions do not reveal topics, so it has to try them. */
+  /**
+   * The mean number of unknown peers that a node dialled. The rendezvous node introduces peers without revealing their
+   * topics, so a node has to dial them to find out.
+   */
   readonly triedMean: number;
 }
 
 const TOPIC_SIZE = 5;
-/** All nodes arrive within this time. */
+/** Each node starts at a random time within this period. */
 const ARRIVAL_MS = 600_000;
 const END_MS: number = 2 * ARRIVAL_MS;
 const LOOK_EVERY_MS = 1_000;
@@ -121,7 +124,7 @@ export function runStrangers(options: ScenarioOptions): ScenarioOutcome<Stranger
 class FoundTimes {
   readonly #network: SimulatedNetwork;
   readonly #topicOf: (node: NodeIndex) => number;
-  /** The arrival time of each topic's second member. */
+  /** For each topic, the time at which its second member started. No member can have a neighbour before then. */
   readonly #sinceMs = new Map<number, number>();
   readonly #members = new Map<number, number>();
   readonly #waiting = new Map<NodeIndex, number>();

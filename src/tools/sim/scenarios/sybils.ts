@@ -12,9 +12,9 @@ import { grownNetwork } from './common.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
 export interface SybilsFigures {
-  /** Share of the honest nodes that a message reaches in the first minute after the attackers fell silent. */
+  /** Share of the honest nodes that a message reaches in the first minute after the attackers stop forwarding. */
   readonly reachFirst: number;
-  /** Share of the honest nodes that a message reaches in the last minute. */
+  /** Share of the honest nodes that a message reaches in the last minute of the run. */
   readonly reachLast: number;
   /** Minutes until messages reach 99 % of the honest nodes; `null`: never. */
   readonly minutesToHeal: number | null;
@@ -97,7 +97,7 @@ class Floods {
     return reached.reduce((sum, each) => sum + each, 0) / MESSAGES_A_MINUTE;
   }
 
-  /** Lets each honest node drop the neighbours that its silence detector finds. */
+  /** Lets each honest node drop the neighbours that its `FreeRiderDetector` reports for not forwarding messages. */
   replaceSilent(): void {
     for (const [node, { silence, heard, brought }] of this.#stats) {
       const silent = silence.find(this.#network.nowMs, heard, () =>
