@@ -8,7 +8,7 @@ import { parseAddress } from '../../transport/address/address.ts';
 import { MAX_MESSAGE_BYTES } from '../../transport/transport.ts';
 import type { Connection, Listening, Transport } from '../../transport/transport.ts';
 
-/** A transport for one case. Make a new one each time. */
+/** The transport that one test case of the compliance suite runs on. Make a new one for each case. */
 export interface TransportUnderTest {
   readonly transport: Transport;
   /** Returns a free address to listen on at each call, such as one with port 0 or a new name. */
@@ -18,7 +18,7 @@ export interface TransportUnderTest {
    * @defaultValue 60,000 (enough for a slow machine under load)
    */
   readonly patienceMs?: number;
-  /** Releases everything. Called once, also after a failure. */
+  /** Releases the transport's resources. The test case calls it once at its end, even after a failure. */
   dispose(): Promise<void>;
 }
 
@@ -38,10 +38,10 @@ export interface ConnectionPair {
 export interface CaseTools {
   readonly transport: Transport;
   listen(address?: string): Promise<Listening>;
-  /** Returns the listen address that yields this listener's address again. */
+  /** Returns the address to pass to `listen` in order to listen at the same place as `listening` again. */
   again(listening: Listening): string;
   dial(address: string): Promise<Connection>;
-  /** Dials a listener made by `listen` and finds the other end. */
+  /** Dials a listener made by `listen`, and returns both ends of the new connection. */
   connect(listening: Listening, signal?: AbortSignal): Promise<ConnectionPair>;
   /** Waits for something that must happen. `what` completes the sentence "Expected …". */
   until(condition: () => boolean, what: string): Promise<void>;
@@ -51,7 +51,7 @@ export interface CaseTools {
   turns(): Promise<void>;
 }
 
-/** Event-loop turns that are enough for an unwanted event to show. A close takes a handful. */
+/** The number of event-loop turns within which an unwanted event would occur. Closing a connection takes a handful. */
 const TURNS = 50;
 const DEFAULT_PATIENCE_MS = 60_000;
 /**
@@ -60,7 +60,7 @@ const DEFAULT_PATIENCE_MS = 60_000;
  */
 const MAX_FILL_MESSAGES = 512;
 
-/** A case that opens its own connections. */
+/** Builds a test case whose body opens its own connections. The harness closes them afterwards. */
 export function complianceCase(name: string, body: (tools: CaseTools) => Promise<void>): ComplianceCase {
   return {
     name,
@@ -79,7 +79,7 @@ export function complianceCase(name: string, body: (tools: CaseTools) => Promise
   };
 }
 
-/** A case about one open connection, without listeners yet. */
+/** Builds a test case whose body gets both ends of an open connection, neither of which has event handlers yet. */
 export function connectionCase(
   name: string,
   body: (tools: CaseTools & ConnectionPair) => Promise<void>,
@@ -112,7 +112,8 @@ function toolsFor(
     },
     again: (listening) => {
       const address = given.get(listening) ?? '';
-      // The dial address may differ from the listen address, as with a relay. Only a port of 0 has to be replaced.
+      // The dial address may differ from the listen address, as with a relay. So reuse the listen address, unless its
+      // port was 0, which would pick another port.
       return parseAddress(address).port === 0 ? listening.address : address;
     },
     dial: (address) => transport.dial(address, new AbortController().signal),
@@ -184,7 +185,7 @@ export function bothWays(near: Connection, far: Connection): (readonly [from: Co
 export interface Recorder {
   readonly messages: Uint8Array[];
   readonly closes: string[];
-  /** Messages that came after `onClose`. Should be 0. */
+  /** The number of messages that arrived after `onClose`. A compliant transport delivers none. */
   late: number;
 }
 
