@@ -1,4 +1,7 @@
-/** Mirrors one gossip app's messages, hops and delivery states into the web page's view model. */
+/**
+ * Mirrors one gossip app's messages, their transmissions over links and their delivery state at each peer into the web
+ * page's view model.
+ */
 import { Subscription } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Rumor } from '../../base/agent.ts';
@@ -21,7 +24,8 @@ export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' |
 /** The minimum interval between refreshes of a message's delivery states, since its trace events come in bursts. */
 const THROTTLE_MS = 80;
 /**
- * The most hops buffered for messages that are not in the view model yet (our choice: more than one message's fan-out).
+ * The most transmissions (`HopView`) buffered for messages that are not in the view model yet (our choice: more than
+ * one message's fan-out).
  */
 const MAX_EARLY = 1_000;
 /** The number of recent messages whose delivery states are refreshed when pals, links or the config change. */
@@ -32,13 +36,13 @@ export class AppObserver {
   readonly #app: ShownApp;
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
-  /** Hops of messages that are not in the view model yet. Some of those messages never arrive. */
+  /** Transmissions traced before their message is in the view model. Some of those messages never get there. */
   readonly #early = new Map<string, HopView>();
   readonly #changed = new Set<string>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #archive: MessageArchive | undefined;
 
-  /** @param seesAll whether another source reports every hop to the view model, as the demo does */
+  /** @param seesAll whether another source reports every transmission to the view model, as the demo does */
   constructor(our: PeerId, app: ShownApp, model: ViewModel, seesAll: boolean) {
     [this.#our, this.#app, this.#model] = [our, app, model];
     const all = this.#subscription;
@@ -136,7 +140,10 @@ export function idStartOf(id: string): string {
   return id.slice(0, ID_START_DIGITS);
 }
 
-/** Texts for the agent events that a user should see. The other events heal by themselves, or concern the developer. */
+/**
+ * The page's texts for the agent events that a user should see. The other events report problems that heal by
+ * themselves, or concern the developer.
+ */
 const TROUBLE: Readonly<Record<string, string>> = {
   failed: 'The app failed at a message',
   'store-failed': 'Saving failed. Is the disk full?',

@@ -1,7 +1,10 @@
 /** The web page's default gossip app, and the names of the groups that the page creates. */
 import type { GossipConfig } from '../../wrapper/config.ts';
 
-/** The app and config for text gossip among friends, used by `hearsay up --web` and the friend page. */
+/**
+ * The app and config for text gossip among friends, used by `hearsay up --web` and by the page that runs a node in an
+ * invited friend's browser.
+ */
 export const DEFAULT_CHAT: { readonly app: string; readonly config: Partial<GossipConfig> } = {
   app: 'gossip',
   config: { hops: 3, hear: 'mutuals', tell: 'mutuals' },
@@ -9,7 +12,9 @@ export const DEFAULT_CHAT: { readonly app: string; readonly config: Partial<Goss
 
 const AUTO_GROUP_NAME = /^talk-(\d{13})$/;
 
-/** Names a group that the page creates for one invite. The timestamp keeps it distinct from a friend's groups. */
+/**
+ * Names a group that the page creates for one invite. The timestamp avoids a clash with the names of friends' groups.
+ */
 export function autoGroupName(nowMs: number): string {
   return `talk-${nowMs}`;
 }

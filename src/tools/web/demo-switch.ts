@@ -1,4 +1,4 @@
-/** Switches all open pages between the real node and the demo, in which a node has pretend friends. */
+/** Switches all open pages between the real node and the demo, in which a separate node has scripted friends. */
 import type { Subscription } from 'rxjs';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
@@ -25,11 +25,14 @@ export class DemoSwitch implements PageSource {
   readonly #node: HearsayNode;
   readonly #real: NodeSource;
   readonly #app: string;
-  /** For each listener, the function that ends its subscription to the current source. */
+  /** For each listener, the function that unsubscribes it from the real node or the demo, whichever is shown. */
   readonly #listeners = new Map<PageListener, () => void>();
   readonly #subscription: Subscription;
   #demo: Promise<Demo> | undefined;
-  /** The source that pages see; `undefined` while the initial demo starts. Pages and their commands wait for it. */
+  /**
+   * The backend that pages see, the real node or the demo. It is `undefined` while the initial demo starts, and pages
+   * and their commands wait until it is set.
+   */
   #current: PageSource | undefined;
   readonly #ready: Promise<void>;
 

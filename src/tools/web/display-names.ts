@@ -1,6 +1,7 @@
 /**
- * An agent that exchanges display names with pals, since hearsay identifies people only by their keys. A nickname that
- * the user gives takes precedence. It is stored as a pal label, and shared only among the user's devices.
+ * An agent that exchanges display names with pals, since hearsay identifies people only by their public keys. A
+ * nickname that the user gives a pal takes precedence. The nickname is stored as a pal label, and shared only among the
+ * user's devices.
  */
 import { Buffer } from '#platform';
 import type { Subscription } from 'rxjs';
@@ -12,9 +13,11 @@ import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { App } from '../../node/app.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 
-/** The longest name. With the prefix `LABEL`, it must fit the 64 bytes of a pal label. */
+/**
+ * The longest display name in UTF-8 bytes. With the prefix `LABEL`, a nickname must fit the 64 bytes of a pal label.
+ */
 const MAX_BYTES = 56;
-/** The most names that are retained: more than a node has pals by default. */
+/** The most display names of peers that are retained: more than a node has pals by default. */
 const MAX_NAMES = 2_000;
 const PATH = '/name';
 const AGENT = 'names';
@@ -59,7 +62,7 @@ export class DisplayNames {
     this.#friends = pals.changes$.subscribe({
       next: ({ type, peer }) =>
         void ((type === 'meet' || type === 'near') && app.poke('ask', peer).catch(() => undefined)),
-      error: () => undefined, // The node is closing.
+      error: () => undefined, // The stream fails when the node closes, which needs no handling.
     });
   }
 
@@ -71,7 +74,7 @@ export class DisplayNames {
   /**
    * Returns a peer's nickname, or else the name that it announced.
    * @param lists the user's labels for the peer
-   * @param instead the fallback if the peer has neither
+   * @param instead the fallback if the peer has neither a nickname nor an announced name
    */
   of(peer: PeerId, lists: readonly string[] = [], instead: string = peer.slice(0, 6)): string {
     const label = lists.find((list) => list.startsWith(LABEL));
@@ -96,7 +99,10 @@ export class DisplayNames {
   }
 }
 
-/** Control characters, lone surrogates, bidirectional overrides, and runs of spaces. */
+/**
+ * Matches the characters that a display name must not contain: control characters, lone surrogates, bidirectional
+ * overrides, and runs of spaces.
+ */
 const UNSAFE_CHARACTERS = /[\p{Cc}\p{Cs}\p{Z}\u202a-\u202e\u2066-\u2069]+/gu;
 /** Matches a name of only format characters, such as joiners, and spaces, which renders as nothing. */
 const INVISIBLE = /^[\p{Cf}\s]*$/u;

@@ -7,7 +7,10 @@ import type { GroupView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-chat.ts';
 
-/** A group that the page created is left if it is still empty after this time, when its invite has expired. */
+/**
+ * The node leaves a group that the page created for an invite if the group has no other member and no message after
+ * this time. The invite has expired by then.
+ */
 const UNUSED_MS: number = 8 * 24 * 60 * 60 * 1_000;
 /** The delay before retrying a group that failed to open, since the user may free disk space meanwhile. */
 const RETRY_MS = 60_000;
@@ -26,9 +29,13 @@ export class GroupListObserver {
     [this.#node, this.#model] = [node, model];
   }
 
-  /** Opens new groups. Call it every few seconds. A group that the app has closed stays closed. */
+  /**
+   * Opens and observes the node's groups that are not observed yet. Call it every few seconds. A group that the app has
+   * closed stays closed.
+   */
   refresh(): Promise<void> {
-    // Refreshes run in sequence, so that the result also covers the groups that the previous one is still opening.
+    // Refreshes run in sequence, so that the returned promise also waits for the groups that the previous refresh is
+    // still opening.
     return (this.#refreshed = this.#refreshed.catch(() => undefined).then(() => this.#refresh()));
   }
 
@@ -42,7 +49,7 @@ export class GroupListObserver {
         await this.#open(name);
       } catch (error) {
         this.#subscriptions.delete(name);
-        // The user has left the group meanwhile.
+        // If the user left the group while it was opening, the failure needs neither a retry nor a warning.
         if (!this.#node.groups.includes(name)) continue;
         this.#retries.set(name, Date.now() + RETRY_MS);
         this.#model.logActivity((error as Error).message, undefined, true);

@@ -12,7 +12,7 @@ import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-chat.ts';
 import { isEditable, textOf } from './message-text.ts';
 
-/** The number of a group's latest messages that a page gets. */
+/** The most messages of a group that a page gets. It gets the latest ones. */
 const MAX_STORED = 100;
 /** The most attachments of one message that a page gets (our choice: five times as many as a page may send). */
 const MAX_FILES = 100;
@@ -29,8 +29,8 @@ export class GroupObserver {
   #shown: readonly Said[] = [];
   readonly #orders = new Map<string, number>();
   /**
-   * A cache of rendered contents. Every change of presence re-emits all messages, and must not reread 100 MiB of
-   * payloads.
+   * Caches the text and attachments extracted from each message. Whenever a member goes online or offline, all shown
+   * messages are re-emitted, which must not reread 100 MiB of payloads.
    */
   readonly #contents = new WeakMap<Said, Content>();
   /** The progress subscriptions for the attachments of shown messages, by file id. */
@@ -56,7 +56,8 @@ export class GroupObserver {
   #warn(event: GroupEvent): void {
     const { name, people } = this.#group;
     const text = eventText(event, people);
-    // The page shows a warning without a peer in every conversation, and one with a peer only in the activity log.
+    // The page displays a warning that names no peer in every conversation, but one that names a peer only in the
+    // activity log. So an event that the user should see at once is logged without a peer.
     if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
     else
       this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);
@@ -86,7 +87,8 @@ export class GroupObserver {
     this.#shown = latest;
     this.#assignOrder(latest);
     for (const message of latest) if (!before.has(message)) this.#upsert(message);
-    // A message that vanished after the first remaining one was taken back. Earlier ones only left the window.
+    // A vanished message was taken back if it sorts after the oldest message still shown. An older one has merely
+    // dropped out of the latest `MAX_STORED`.
     const [first] = latest;
     for (const { id } of lost)
       if (first === undefined || this.#orders.get(id)! > this.#orders.get(first.id)!) this.#model.takenBack(id);

@@ -3,7 +3,10 @@ import type { LeftOutFile } from '../../groups/attachments/backed-up-files.ts';
 import type { GroupEvent, Person } from '../../groups/group.ts';
 import type { StillThere } from '../../groups/devices/me.ts';
 
-/** Returns a sentence for an event that the user should see at once; `undefined` for events that belong in a log. */
+/**
+ * Returns a sentence for an event that the user should see at once; `undefined` for events that belong only in the
+ * activity log.
+ */
 export function eventText({ name, person }: GroupEvent, people: readonly Person[]): string | undefined {
   const found = people.find(({ devices }) => person !== undefined && devices.includes(person));
   const who = found?.name ?? 'somebody';
@@ -29,7 +32,10 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
   }
 }
 
-/** The warning before a removal. @param unheard the names of the members who are offline */
+/**
+ * The warning before a member is removed while other members are offline.
+ * @param unheard the names of the members who are offline
+ */
 export function unheardText(name: string, unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If you remove ${name} now, what only they have seen of ${name} is lost: messages, and friends whom ${name} let in.`;
 }
@@ -41,7 +47,10 @@ const REMEDIES: Readonly<Record<StillThere['reason'], string>> = {
   failed: 'Saving failed. hearsay tries again when it next starts.',
 };
 
-/** Explains why a device or backup still has access to a group. @param what names the device or backup */
+/**
+ * Explains why a removed device or a revoked backup still has access to a group.
+ * @param what names the device or backup
+ */
 export function stillThereText(what: string, { group, friends, reason }: StillThere): string {
   const from = friends.length === 0 ? '' : `, from ${friends.join(' and ')}`;
   return `${what} still gets the messages of ${group}${from}. ${REMEDIES[reason]}`;

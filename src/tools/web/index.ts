@@ -1,5 +1,5 @@
 /**
- * `hearsay/web`: a local web page that shows a node, beside the app that you are building. For Node only. The page
+ * `hearsay/web`: a local web page that shows a node, beside the app that you are building. It needs Node.js. The page
  * talks to the node through the protocol in page-protocol.ts.
  */
 export { friendPage } from './server/friend-page.ts';

@@ -6,7 +6,10 @@ import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { MessageView } from './page-protocol.ts';
 
 const NAME = 'diary';
-/** The ring's size. It is below the page's limit of 200, which leaves room for new messages. */
+/**
+ * The capacity of the archive's ring buffer. It is below the page's limit of 200 messages for a conversation, which
+ * leaves room for new messages.
+ */
 const MAX_MESSAGES = 150;
 
 /** The fields of a message that the archive stores. Delivery states are recomputed. */

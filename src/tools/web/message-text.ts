@@ -6,9 +6,9 @@ import { payloadText, plainTextOf } from '../../base/util/payload-text.ts';
 /** The most characters of one message that a page gets. */
 const MAX_SHOWN = 2_000;
 
-/** Truncates a long text, and appends the number of omitted characters. */
+/** Renders a payload as text. It truncates a long text, and appends the number of omitted characters. */
 export function textOf(mark: string, data: unknown): string {
-  // A topic's payload is bytes, or a pair of a nonce and bytes if equal messages may repeat.
+  // The payload of a `node.join` topic is bytes, or a pair of a nonce and bytes if equal messages may repeat.
   const content = mark === 'bytes-again' && Array.isArray(data) ? (data as readonly unknown[])[1] : data;
   const text = isBytes(content) ? Buffer.from(content).toString('utf8') : payloadText(content);
   if (text.length <= MAX_SHOWN) return text;

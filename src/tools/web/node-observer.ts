@@ -32,7 +32,7 @@ function nodeEventText(event: NodeEvent): string | undefined {
     case 'pal-reset':
       return 'came back without any data';
     case 'dial-failed':
-      // A failed dial to a known peer needs no entry: the page shows that peer as away.
+      // A failed dial to a known peer needs no entry in the activity log: the page shows that peer as away.
       return event.peer === undefined ? `Nobody answers at ${event.address}` : undefined;
     case 'refused':
       return `Refused a connection from ${event.host}: ${event.reason}`;

@@ -1,4 +1,7 @@
-/** The web page's backend: publishes a node's state, and performs the page's commands. It runs in Node and in a tab. */
+/**
+ * The web page's backend: publishes a node's state, and performs the page's commands. It runs in Node.js and in a
+ * browser tab.
+ */
 import { filter, firstValueFrom, merge, Subject } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import { Buffer } from '#platform';
@@ -39,7 +42,7 @@ import { isEditable } from './message-text.ts';
 
 /** The interval at which metrics and the list of groups are polled. */
 const REFRESH_MS = 2_000;
-/** The delay of a refresh, since changes of pals and links come in bursts. */
+/** The debounce delay before the view model is refreshed, since changes of pals and links come in bursts. */
 const DEBOUNCE_MS = 50;
 
 export interface NodeSourceOptions {
@@ -49,7 +52,7 @@ export interface NodeSourceOptions {
   readonly name?: string;
   readonly names: Pick<DisplayNames, 'of' | 'setNickname' | 'renamed'>;
   readonly frame?: Pick<FixedFields, 'beyond' | 'canPractise'>;
-  /** Returns the URL of the friend page, if this node serves one. */
+  /** Returns the URL of the page that runs a node in an invited friend's browser, if this node serves that page. */
   friendPage(): Promise<string | undefined>;
 }
 
@@ -62,7 +65,7 @@ export class NodeSource implements PageSource {
   readonly #interval: ReturnType<typeof setInterval>;
   #persons: ReadonlyMap<string, string> = new Map();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Devices that await the user's confirmation to be linked. Pages ask about the first one. */
+  /** New devices that wait for the user to confirm them as the user's own. Pages ask about the first one. */
   readonly #newcomers = new Set<Newcomer>();
   /** The friend whom the user removed last, retained for undo. */
   #parted: Friend | undefined;
@@ -78,7 +81,7 @@ export class NodeSource implements PageSource {
     this.#app = new AppObserver(node.id, app, this.model, frame?.beyond !== undefined);
     this.#groups = new GroupListObserver(node, this.model);
     this.#subscription = observeNode(node, this.model);
-    // Close together with the node, since a closed node answers no queries.
+    // Close this backend when the node closes, since a closed node answers no queries.
     this.#subscription.add(
       merge(node.events$, node.pals.changes$, node.me.devices$, app.config$).subscribe({
         next: () => this.refreshSoon(),
@@ -86,7 +89,8 @@ export class NodeSource implements PageSource {
       }),
     );
     this.#interval = setInterval(() => void this.#refresh(), REFRESH_MS);
-    // The parent subscription ends with the node's events, before its children see their own completion.
+    // Also close on teardown: `#subscription` ends when the node's events complete, and then unsubscribes the
+    // subscriptions added to it before they see their own completion.
     this.#subscription.add(() => this.close());
     void this.#refresh();
   }
@@ -103,7 +107,7 @@ export class NodeSource implements PageSource {
     return this.model.read(listener);
   }
 
-  /** See {@link AppObserver.useArchive}. */
+  /** Shows the gossip messages archived in earlier runs, and archives new ones. See {@link AppObserver.useArchive}. */
   useArchive(archive: MessageArchive): void {
     this.#app.useArchive(archive);
   }
@@ -208,7 +212,8 @@ export class NodeSource implements PageSource {
       case 'mute':
         return group.mute(command.peer as PeerId, command.on, { everywhere: true });
       case 'leave':
-        // A device that was removed can only delete its own copy.
+        // If this device was removed from the group, the user is no longer among its people, and leaving only deletes
+        // this device's copy of the group.
         return leaveGroup(
           group,
           group.people.some(({ me }) => me),
@@ -267,7 +272,7 @@ export class NodeSource implements PageSource {
   async #confirm(newcomer: Newcomer): Promise<boolean> {
     this.#newcomers.add(newcomer);
     this.refreshSoon();
-    // Match by code, because another device may be waiting at the same time with another link.
+    // Match the answer by confirmation code, because another device may be waiting with another invite link.
     const answer$ = this.#answers.pipe(filter(({ code }) => code === newcomer.code));
     const answer = await firstValueFrom(answer$, { defaultValue: undefined });
     this.#newcomers.delete(newcomer);
@@ -302,7 +307,10 @@ export class NodeSource implements PageSource {
     return { link, isLocal, ...(page !== undefined && { page: `${page}#${link}` }) };
   }
 
-  /** Accepts an invite from a friend or to a group. Both make the inviter a pal, unless the invite is for guests. */
+  /**
+   * Accepts an invite from a friend or to a group. Both make the inviter a pal, except a group invite made with
+   * `befriend: false`.
+   */
   async #accept(link: string): Promise<void> {
     const { node } = this.#given;
     const { inviter, group } = parseInvite(link, Date.now());
@@ -312,7 +320,8 @@ export class NodeSource implements PageSource {
         return node.accept(link, { as: freeName(String(error.value), node.groups) });
       });
     } catch (error) {
-      // The invite named no group, and the two are pals now, so it has done its job.
+      // Ignore a `bad-invite` error if the invite named no group and the inviter is a mutual pal by now: the invite has
+      // done its job.
       const isFriends = (error as HearsayError).value === 'bad-invite' && node.pals.mutuals().includes(inviter);
       if (!isFriends || group !== undefined) throw error;
     }

@@ -13,7 +13,7 @@ import type { GossipConfig } from '../../wrapper/config.ts';
 
 /**
  * A peer's relation to the user. `friend`: mutual pals. `asked`: only the user added the peer. `asks`: only the peer
- * added the user. `near`: neither, but they exchange messages.
+ * added the user. `near`: neither added the other, but they exchange messages.
  */
 export type PageRelation = 'friend' | 'asked' | 'asks' | 'near';
 
@@ -25,7 +25,7 @@ export interface PersonView {
   readonly name: string;
   readonly relation: PageRelation;
   readonly link?: {
-    /** The relay of a relayed link; "" if the relay is unknown. */
+    /** The peer id of a relayed link's relay; "" if the relay is unknown. */
     readonly via?: string;
     readonly address?: string;
     readonly sentBytes: number;
@@ -34,14 +34,14 @@ export interface PersonView {
   };
   readonly told: number;
   readonly heard: number;
-  /** Copies that were not sent because the receiver already had the message. */
+  /** The number of messages that this node did not forward to the person, because the person already had them. */
   readonly spared: number;
   readonly waiting: number;
 }
 
 /**
- * A message's delivery state at one peer. A large group has no receipts, so `here` only means that the member is
- * online.
+ * A message's delivery state at one peer. `here` means that a group member is online but has sent no receipt, as is
+ * usual in a large group, which has no receipts.
  */
 export interface DeliveryView {
   readonly peer: string;
@@ -54,7 +54,7 @@ export interface MessageView {
   readonly at: number;
   readonly text: string;
   readonly mine: boolean;
-  /** The peer that first delivered the message or, in a group, its author. */
+  /** For gossip, the peer from which this node first got the message. In a group, the message's author. */
   readonly from?: string;
   /** The message's group. Without one, the message is gossip among friends. */
   readonly group?: string;
@@ -71,7 +71,7 @@ export interface MessageView {
   readonly isFixed?: true;
 }
 
-/** One transmission of a message over a link. A node sees only its own links; the demo reports all. */
+/** One transmission of a message over a link. A node sees only its own links; the demo reports those of all nodes. */
 export interface HopView {
   readonly message: string;
   readonly from: string;
@@ -86,7 +86,7 @@ export interface ActivityEntry {
   readonly peer?: string;
   readonly text: string;
   readonly isTrouble: boolean;
-  /** The number of occurrences. An entry replaces the previous one with the same peer and text. */
+  /** How often this event has occurred. An activity entry replaces the previous one with the same peer and text. */
   readonly count: number;
 }
 
@@ -120,7 +120,7 @@ export interface ProfileView {
   readonly devices: readonly Device[];
   /** The backups that are not revoked, if there are any. */
   readonly backups?: User['backups'];
-  /** A device that has used the user's device link, and awaits confirmation. */
+  /** A device that has opened the user's invite link for a new device, and awaits the user's confirmation. */
   readonly newcomer?: Newcomer;
 }
 
@@ -141,9 +141,9 @@ export interface PageSnapshot {
   readonly hops: readonly HopView[];
   readonly happenings: readonly ActivityEntry[];
   readonly files: readonly FileView[];
-  /** Present during the demo, in which nothing leaves this machine. */
+  /** The demo's friend graph. It is present only during the demo, in which no message leaves this machine. */
   readonly beyond?: DemoGraph;
-  /** Whether the page can offer the demo. */
+  /** Whether the page can offer the demo with scripted friends. */
   readonly canPractise: boolean;
 }
 
@@ -186,8 +186,8 @@ export type PageCommand =
   | { readonly do: 'accept'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string }
   /**
-   * Removes a member for good, and answers with an empty list. With `now: false`, it instead answers with the names of
-   * the offline members, if there are any.
+   * Removes a member for good, and answers with an empty list. With `now: false`, if other members are offline, it
+   * removes nobody and answers with their names.
    */
   | {
       readonly do: 'remove';
@@ -202,9 +202,9 @@ export type PageCommand =
   | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
   /** Leaves a group with all of the user's devices. Its owner may name a `successor`. */
   | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
-  /** Changes roles. Like `remove`, it may answer with the names of offline members instead. */
+  /** Changes roles. Like `remove`, it may change nothing, and answer with the names of offline members instead. */
   | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }
-  /** Revokes a backup. Answers with the groups in which it still works. */
+  /** Revokes a backup. Answers with the groups to which the backup still gives access. */
   | { readonly do: 'revoke'; readonly id: string }
   /** Changes the user's display name. */
   | { readonly do: 'rename'; readonly name: string }
@@ -214,7 +214,7 @@ export type PageCommand =
   | { readonly do: 'link' }
   /** Confirms or rejects the new device that shows `code`. */
   | { readonly do: 'confirm'; readonly code: string; readonly isOurs: boolean }
-  /** Removes a lost device from all groups. With `now`, it does so even if messages may be lost. */
+  /** Removes a lost device from all groups. With `now`, it does so even if that device's last messages may be lost. */
   | { readonly do: 'lose'; readonly device: string; readonly now: boolean }
   /** Sets a friend's nickname, which only the user sees. */
   | { readonly do: 'name'; readonly peer: string; readonly name: string }
@@ -228,11 +228,14 @@ export type ConfigChange = { readonly [Field in 'hops' | 'hear' | 'tell']?: Goss
 
 export interface Invitation {
   readonly link: string;
-  /** The invite as a URL of the friend page, for browsers; `undefined` if this node does not serve that page. */
+  /**
+   * The invite as a URL of the page that runs a node in the friend's browser; `undefined` if this node does not serve
+   * that page.
+   */
   readonly page?: string;
   /** Whether the invite has only loopback addresses, so that no other machine can use it. */
   readonly isLocal: boolean;
-  /** Set if the invite names other members, who honour it while this node is offline. */
+  /** Set if the invite names other members, who can admit the invited person while this node is offline. */
   readonly namesOthers?: true;
 }
 
@@ -245,7 +248,7 @@ export interface BackupDownload {
   readonly leftOut: string;
 }
 
-/** The node behind a page, as the page's server or the friend page calls it. */
+/** The backend of a page. The page's server calls it, or the page itself if the node runs in the same tab. */
 export interface PageSource {
   /** Sends a snapshot, and then every update. @returns a function that unsubscribes */
   read(listener: PageListener): () => void;

@@ -1,10 +1,13 @@
 /** Bounds the web page's messages per conversation, so that a busy one evicts nothing from the others. */
 import type { MessageView } from './page-protocol.ts';
 
-/** The messages retained per conversation (our choice: more than anybody scrolls through). */
+/** The most messages retained per conversation (our choice: more than anybody scrolls through). */
 const MAX_MESSAGES = 200;
 
-/** Inserts or replaces a message, and evicts its conversation's oldest if needed. @param messages by id */
+/**
+ * Inserts or replaces a message, and evicts its conversation's oldest if needed.
+ * @param messages the messages of all conversations, by id
+ */
 export function upsertRecent(messages: Map<string, MessageView>, message: MessageView): void {
   const isNew = !messages.has(message.id);
   messages.set(message.id, message);

@@ -1,4 +1,7 @@
-/** The web page's view model: holds the current state, and pushes changes to the listening pages. It knows no node. */
+/**
+ * The web page's view model: holds the current state, and pushes changes to the listening pages. It does not call the
+ * node: observers feed it.
+ */
 import { keepNewest } from '../../base/util/keep-newest.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { upsertRecent } from './recent-messages.ts';
@@ -16,11 +19,14 @@ import type {
   PageListener,
 } from './page-protocol.ts';
 
-/** Activity entries retained for a snapshot (our choice: more than anybody scrolls through). */
+/** The most activity entries retained for a new page's snapshot (our choice: more than anybody scrolls through). */
 const MAX_ACTIVITY = 200;
-/** Hops retained for a snapshot: ten for each message of a conversation. */
+/** The most transmissions retained for a new page's snapshot: ten for each message of a full conversation. */
 const MAX_HOPS = 2_000;
-/** Attachments whose progress is retained for a snapshot (our choice: those of the latest messages). */
+/**
+ * The most attachments whose download progress is retained for a new page's snapshot (our choice: those of the latest
+ * messages).
+ */
 const MAX_FILES = 1_000;
 
 /** Delivery states, best first. A person's state is the best one among their devices. */
@@ -79,7 +85,7 @@ export class ViewModel {
 
   /** Inserts or replaces a message. */
   message(given: MessageView): void {
-    // Group messages already refer to people, not devices.
+    // Map a gossip message's devices to their people. Group messages already refer to people.
     const message = given.group === undefined ? this.#ofPeople(given) : given;
     if (isSame(this.#messages.get(message.id), message)) return;
     upsertRecent(this.#messages, message);
@@ -97,7 +103,7 @@ export class ViewModel {
     this.#emit({ is: 'file', file });
   }
 
-  /** Records a hop once, since a peer may send the same message without end. */
+  /** Records a message's transmission between two people only once, since a peer may resend a message without end. */
   hop(given: HopView): void {
     const hop = { ...given, from: this.#personOf(given.from), to: this.#personOf(given.to) };
     if (hop.from === hop.to) return; // A hop between two devices of one person is not shown.

@@ -24,13 +24,16 @@ const HOPS = 3;
 const TALK_MS = 7_000;
 /** The interval between two scripted messages once the script repeats. */
 const SLOW_TALK_MS = 25_000;
-/** The script pauses this long after a message of the user, so that only the answer arrives. */
+/** The script pauses this long after a message of the user, so that no scripted message distracts from the answer. */
 const QUIET_MS = 15_000;
 /** The script starts after this delay, so that the user can write first. */
 const FIRST_TALK_MS = 25_000;
-/** The delay of an answer: long enough to watch the message arrive, short enough to feel like an answer. */
+/**
+ * The delay before a demo peer answers the user: long enough to watch the user's message spread, short enough to feel
+ * like an answer.
+ */
 const ANSWER_MS = 3_500;
-/** The most records of which peer first sent a message to a responder. */
+/** The most entries in the map that records, for each demo peer that may answer, who first sent it each message. */
 const MAX_SENDERS = 500;
 
 interface DemoPeer {
@@ -148,9 +151,10 @@ class DemoNetwork {
     const redeem = async ([a, b]: readonly [DemoName, DemoName]): Promise<unknown> =>
       this.#at(b).node.pals.redeem(await this.#at(a).node.pals.invite());
     await Promise.all(FRIENDSHIPS.map(redeem));
-    // Gus has added the user, but not the reverse: he asks to subscribe, and is refused.
+    // The demo peer Gus shows a one-sided friendship: he has added the user, but not the reverse, so the user's node
+    // refuses his subscription.
     await this.#at(YOU).node.pals.part(this.#at('gus').node.id);
-    // Hal demonstrates a friend who is offline.
+    // The demo peer Hal shows a friend who is offline.
     await this.#at('hal').node.close();
   }
 
@@ -165,7 +169,7 @@ class DemoNetwork {
   #publish(name: DemoName, text: string): void {
     this.#at(name)
       .app.poke('say', text)
-      .catch(() => undefined); // The demo is closing.
+      .catch(() => undefined); // Publishing fails only while the demo is closing.
   }
 
   #playScript(next = 0): void {
@@ -177,7 +181,10 @@ class DemoNetwork {
     });
   }
 
-  /** The farthest peer that received the user's message answers it, which shows that gossip reaches strangers. */
+  /**
+   * Makes the farthest demo peer that received a message of the user answer it, which shows that gossip reaches
+   * strangers.
+   */
   #answer(): void {
     const senders = new Map<string, string>();
     for (const name of RESPONDERS) {

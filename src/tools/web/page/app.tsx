@@ -17,7 +17,8 @@ import { isProfileOpen, Profile } from './panels/profile.tsx';
 export function App(): VNode {
   if (status.value === 'locked') return <Locked />;
   const isPractice = demoGraph.value !== undefined;
-  // Wait for the snapshot, which decides the composer's position: moving it later would lose the typed text.
+  // Render the message composer only after the node's first snapshot, which decides its position: moving it later would
+  // lose the typed text.
   const say = all.value !== undefined && <Composer />;
   return (
     <>
@@ -104,7 +105,10 @@ function Locked(): VNode {
   );
 }
 
-/** `/` focuses the composer. Escape closes a person's details, or else follows new messages again. */
+/**
+ * `/` focuses the composer. Escape closes a person's details, or else unpins the message in the graph, so that the
+ * graph shows new messages again.
+ */
 export function listenToKeys(): void {
   addEventListener('keydown', (event) => {
     if (

@@ -8,10 +8,13 @@ import { all, demoGraph, drafts, groups, messages, myId, nameOf, person, convers
 import { list } from './format.ts';
 
 const SEEN = 'seen';
-/** The most characters of a message in the tab's title. */
+/** The most characters of a message in the browser tab's title. */
 const MAX_TITLE = 60;
 
-/** The groups that the page lists: all but auto-named ones without another member. The demo has none. */
+/**
+ * The groups that the page lists: all but those that it created for an invite and that have no other member. The demo
+ * has none.
+ */
 export const conversations: ReadonlySignal<readonly GroupView[]> = computed(() =>
   demoGraph.value === undefined
     ? groups.value.filter(({ name, people }) => people.length > 1 || autoGroupCreatedMs(name) === undefined)
@@ -33,7 +36,7 @@ export function messagesIn(name: string): readonly MessageView[] {
   return messagesByConversation.value.get(name) ?? [];
 }
 
-/** Returns a conversation's title. An auto-named group is called by its members' names. */
+/** Returns a conversation's title. A group that the page created for an invite is called by its members' names. */
 export function titleOf(name: string): string {
   if (name === '') return 'Friends and theirs';
   return autoGroupCreatedMs(name) === undefined ? name : list(othersIn(name)) || 'Just you';
@@ -66,7 +69,10 @@ export function unreadIn(name: string): readonly MessageView[] {
     : all.slice(all.findLastIndex(({ id }) => id === last) + 1).filter(({ mine }) => !mine);
 }
 
-/** The conversations at the last run of the effect below; `undefined` before the first snapshot. */
+/**
+ * The names of the conversations when the next effect last ran, by which it detects new ones; `undefined` before the
+ * first snapshot.
+ */
 let known: ReadonlySet<string> | undefined;
 
 /** Opens a conversation that has just appeared, or the latest one if none is open yet or the open one has gone. */
@@ -79,7 +85,7 @@ effect(() => {
   const current = conversation.peek();
   if (came !== undefined) {
     announcement.value = `${list(othersIn(came))} ${othersIn(came).length === 1 ? 'is' : 'are'} here`;
-    // Do not switch while the user is typing, or the text would go to other people.
+    // Do not switch conversations while the user is typing, or the text would go to other people.
     if ((drafts.peek()[current]?.text ?? '') === '') open(came);
   } else if (isFirst || (current !== '' && !known.has(current))) {
     const latest = [...messages.peek().values()].at(-1)?.group ?? '';

@@ -1,4 +1,7 @@
-/** The entry point of the friend page: the web page, with its own node running in the tab. */
+/**
+ * The entry point of the friend page: the variant of the web page for an invited friend, which runs its own node in the
+ * browser tab.
+ */
 import { effect, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { render } from 'preact';
@@ -16,7 +19,7 @@ import { DEFAULT_CHAT } from '../default-chat.ts';
 import { App, listenToKeys } from './app.tsx';
 import { hostName, me, setBackend, applyUpdate } from './state.ts';
 
-/** The invite from the URL's fragment. It works once, so it is removed from the address bar. */
+/** The invite from the URL's fragment. The invite works only once, so it is removed from the address bar. */
 const link = signal(decoded(location.hash.slice(1)));
 history.replaceState(null, '', location.pathname);
 const name = signal(localStorage.getItem('name') ?? '');
@@ -25,9 +28,9 @@ const problem = signal('');
 const stage = signal<'naming' | 'linking' | 'opening' | 'ready'>('naming');
 const MAX_NAME = 40;
 let backup: NodeOptions['backup'];
-/** Whether the link adds this browser as a device of its user, instead of inviting a friend. */
+/** Whether the invite link adds this browser to the inviter's own devices, instead of inviting a friend. */
 const isOwn = deviceLink(link.value);
-/** The confirmation code for linking, which the other device shows, too. */
+/** The code that confirms this browser as a new device of the user. The user's other device shows it, too. */
 const code = signal('');
 
 function Friend(): VNode {
@@ -61,7 +64,10 @@ function Friend(): VNode {
   );
 }
 
-/** A form that asks for a missing or rejected value, and then tries to start again. */
+/**
+ * A form that asks for the user's name or an invite, when that is missing or was rejected, and then retries opening the
+ * page.
+ */
 function Question({
   of,
   label,
@@ -163,7 +169,9 @@ function inviterIn(text: string): string | undefined {
   }
 }
 
-/** Starts the node. Only one tab can run it, so another tab shows a notice, and takes over when the first closes. */
+/**
+ * Starts the node. Only one tab can run the node, so a second tab shows a notice, and takes over when the first closes.
+ */
 async function startNode(): Promise<HearsayNode> {
   const own = isOwn ? { link: link.value, showCode: (digits: string) => void (code.value = digits) } : undefined;
   const options = { dir: 'hearsay', ...(backup === undefined ? (own ?? { name: name.value }) : { backup }) };
@@ -221,7 +229,8 @@ async function start(): Promise<NodeSource> {
   return shown;
 }
 
-// Save the name only once the node has accepted it, or a bad name would skip the form at every visit.
+// Save the user's name only once the node has accepted it. A saved name skips the form that asks for one, so an invalid
+// name would fail at every visit.
 effect(() => void (me.value !== undefined && localStorage.setItem('name', me.value.name)));
 render(<Friend />, document.body);
 listenToKeys();

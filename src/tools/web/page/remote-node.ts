@@ -7,7 +7,7 @@ import type { PageBackend } from './state.ts';
 
 const RETRY_MS = 500;
 const MAX_RETRY_MS = 5_000;
-/** The `sessionStorage` entry with the access key, so that the tab survives a reload. */
+/** The `sessionStorage` entry with the page's access key, so that the page still has access after a reload. */
 const STORAGE_KEY = 'key';
 const REFUSED: Readonly<Record<number, typeof status.value>> = { 401: 'locked', 503: 'crowded' };
 
@@ -34,7 +34,8 @@ export async function connect(): Promise<never> {
       Promise.resolve(filesPath + query({ group, file, name, type, key: sealing })),
   } satisfies PageBackend);
   let goOn: () => void = () => undefined;
-  // Pasting the link with the key into this tab changes only the fragment, so the page does not reload.
+  // Pasting the link with the access key into this tab changes only the fragment, which does not reload the page. So
+  // take the key and reconnect here.
   addEventListener('hashchange', () => {
     takeKey();
     goOn();

@@ -17,7 +17,10 @@ import type {
 } from '../page-protocol.ts';
 import { hopped, isHeld, reset, show, shown } from './graph/playback.ts';
 
-/** The connection's state. `locked`: the access key is missing or wrong. `crowded`: the node serves too many pages. */
+/**
+ * The state of the page's connection to the node. `locked`: the access key is missing or wrong. `crowded`: the node
+ * serves too many pages.
+ */
 export const status: Signal<'connecting' | 'live' | 'lost' | 'locked' | 'crowded'> = signal('connecting');
 export const all: Signal<PageSnapshot | undefined> = signal(undefined);
 export const config: Signal<PageSnapshot['config']> = signal({
@@ -49,7 +52,7 @@ export interface MessageDraft {
 }
 /** The draft of each conversation. */
 export const drafts: Signal<Readonly<Record<string, MessageDraft>>> = signal({});
-/** On the friend page, the name of the inviter whose computer serves it. */
+/** If the page runs its own node in the tab: the name of the inviter whose computer serves the page. */
 export const hostName: Signal<string> = signal('');
 /** The id of the person in the details panel; "" for none. */
 export const person: Signal<string> = signal('');
@@ -66,14 +69,14 @@ export const message: ReadonlySignal<MessageView | undefined> = computed(() => m
 
 const names = computed(() => {
   const members = groups.value.flatMap((group) => group.people);
-  // A friend who has announced no name is shown by id prefix. Skip those, so that a name from a group wins.
+  // A friend who has announced no name is shown by id prefix. Skip such friends, so that their name in a group wins.
   const known = people.value.filter(({ id, name }) => !id.startsWith(name));
   const friends = known.flatMap(({ devices, name }) => devices.map((id) => ({ id, name })));
   return new Map([...members, ...(demoGraph.value?.people ?? []), ...friends].map(({ id, name }) => [id, name]));
 });
 const MAX_ACTIVITY = 200;
 const MAX_ROUND_TRIPS = 30;
-/** A message of the user that is younger than this counts as just sent. */
+/** A message of the user that is younger than this counts as just sent, so the graph shows it at once. */
 const NOW_MS = 2_000;
 
 /** Finds the person who owns a device. */
@@ -147,13 +150,13 @@ function applyMessage(incoming: MessageView): void {
   const latest = new Map(messages.value);
   upsertRecent(latest, incoming);
   messages.value = latest;
-  // The user's own message is shown already, so a late receipt must not bring it back to the graph.
+  // The graph showed the user's own message when it was sent, so a late receipt must not bring the message back.
   for (const hop of hopsOf(incoming).slice(before === undefined ? 0 : hopsOf(before).length))
     hopped(hop, isNew && !incoming.mine && isInOpenConversation(incoming));
   if (!isNew) return;
   announcement.value = `${incoming.mine ? 'You' : nameOf(incoming.from ?? '')}: ${incoming.text}`;
   if (!isInOpenConversation(incoming)) return;
-  // The user's own message is shown at once. Others wait for the playback.
+  // The graph shows the user's own message at once. Other messages wait until the current one's display time ends.
   const isOurs = incoming.mine && Date.now() - incoming.at < NOW_MS;
   if (isOurs) person.value = '';
   const isFirst = shown.value === '' && (incoming.mine || incoming.group === undefined);
@@ -161,7 +164,8 @@ function applyMessage(incoming: MessageView): void {
 }
 
 /**
- * Derives hops for a group message: from the user to each member who sent a receipt, or from its author to the user.
+ * Makes up the transmissions that the graph animates for a group message: from the user to each member who sent a
+ * receipt, or from its author to the user.
  */
 function hopsOf({ id: message, mine, from = '', group, fates }: MessageView): readonly HopView[] {
   if (group === undefined) return [];
@@ -189,7 +193,10 @@ function recordRoundTrips(now: readonly PersonView[]): void {
   roundTrips.value = new Map(next);
 }
 
-/** Opens a person's details, and pins the shown message. "" closes them, and follows new messages again. */
+/**
+ * Opens a person's details, and pins the message in the graph. An `id` of "" closes the details, and unpins the
+ * message.
+ */
 export function selectPerson(id: string): void {
   [person.value, isHeld.value] = [id, id !== ''];
 }

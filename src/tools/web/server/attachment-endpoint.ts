@@ -15,7 +15,8 @@ export const UPLOADS = '/files?';
 
 export class AttachmentEndpoint {
   /**
-   * A capability URL for downloads, since `<img>` requests cannot carry the key. Only a page with the key learns it.
+   * A capability URL for downloads, since `<img>` requests cannot carry the page's access key. Only a page that
+   * presents the access key learns this URL.
    */
   readonly path: string = `/files/${randomBytes(16).toString('base64url')}?`;
   readonly #source: PageSource;
@@ -36,7 +37,7 @@ export class AttachmentEndpoint {
     const { name, type } = attachment;
     // Only media are served inline. Any other type is a download, and never opens in this origin.
     const isShown = /^(image|audio|video)\//.test(type);
-    // RFC 8187 allows fewer characters than a URL does.
+    // Escape more than `encodeURIComponent` does, because RFC 8187 allows fewer characters in a header's file name.
     const encoded = encodeURIComponent(name).replace(/['()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
     await serveFile(await this.#source.file(group, attachment), request, response, {
       ...HEADERS,

@@ -1,6 +1,6 @@
 /**
  * Serves the friend page, which runs a node in the browser of an invited friend, also on a phone. The page is public,
- * and holds no key.
+ * and holds no access key.
  */
 import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';

@@ -7,7 +7,9 @@ import type { PageAddress } from '../../../node/control/control-port.ts';
 const KEY_BYTES = 16;
 export const KEY = '/key';
 
-/** The key lasts as long as the node's directory, so an open page reconnects after a restart. */
+/**
+ * Builds the agent. The access key lasts as long as the node's directory, so an open page reconnects after a restart.
+ */
 export function pageAgent(address: () => PageAddress | undefined): Agent {
   return {
     onInit: () => save('key', randomBytes(KEY_BYTES).toString('base64url')),

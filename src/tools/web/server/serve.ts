@@ -17,7 +17,10 @@ import type { PageUpdate, PageSource } from '../page-protocol.ts';
 
 export const MAX_PAGES = 64;
 export const MAX_COMMAND_BYTES: number = 16 * 1024;
-/** A page with more unread bytes than this is disconnected. It reconnects, and gets a new snapshot. */
+/**
+ * The server disconnects a page whose unsent updates exceed this many bytes. The page reconnects, and gets a new
+ * snapshot.
+ */
 const MAX_UNREAD_BYTES: number = 4 * 1024 * 1024;
 
 const HTTP_PORT = 80;
@@ -34,8 +37,9 @@ interface UpdateSink {
 export interface PageServer {
   readonly port: number;
   /**
-   * Returns a single-use path that redirects to the page with its key. It is for starting a browser, whose command line
-   * other users of this machine can see. Only the newest ticket works.
+   * Returns a ticket: a single-use path that redirects to the page with its access key. A browser is started with a
+   * ticket instead of the key, because other users of this machine can see its command line. Only the newest ticket
+   * works.
    */
   newTicket(): string;
   close(): Promise<void>;
@@ -179,7 +183,7 @@ class UpdateStreamer {
 
 /**
  * Serves updates over WebSockets, because browsers allow only six HTTP connections per host. A page cannot set headers
- * on a WebSocket, so the key comes as the subprotocol.
+ * on a WebSocket, so the access key comes as the subprotocol.
  */
 async function acceptSockets(
   server: Server,
@@ -199,7 +203,7 @@ async function acceptSockets(
   });
   sockets.on('error', () => undefined); // These are the HTTP server's errors, which `serve` reports.
   sockets.on('connection', (socket) => {
-    socket.on('error', () => undefined); // A `close` event follows.
+    socket.on('error', () => undefined); // A `close` event follows, which cleans up.
     streamer.stream(socket, {
       send: (text) => socket.send(text),
       unreadBytes: () => socket.bufferedAmount,
@@ -216,7 +220,7 @@ function keyRefusal(given: string | undefined, expected: string): Refusal | unde
   return isKey ? undefined : [401, 'Open the link that hearsay printed. The key is in it.'];
 }
 
-/** Issues a new ticket, and invalidates the previous one. */
+/** Issues a single-use path that redirects to the page with its access key, and invalidates the previous such path. */
 function rotateTicket(tickets: Set<string>): string {
   const ticket = `/${randomBytes(16).toString('base64url')}`;
   tickets.clear();

@@ -19,20 +19,20 @@ import { serve } from './serve.ts';
 import { DemoSwitch } from '../demo-switch.ts';
 import { DEFAULT_CHAT } from '../default-chat.ts';
 
-/** The default port is fixed, so that an open page finds the node again after a restart. */
+/** The page's default TCP port is fixed, so that an open page finds the node again after a restart. */
 const USUAL_PORT = 7780;
 const MAX_PORT = 65_535;
 
 /** Options of {@link showPage}. */
 export interface PageOptions {
   /**
-   * The app whose messages the page shows. What you write on the page comes to it as `app.poke('say', text)`.
+   * The app whose messages the page shows. What you write on the page comes to the app as `app.poke('say', text)`.
    * @defaultValue text gossip among friends, as in `hearsay up --web`
    */
   readonly app?: ShownApp;
   /** The page's port on 127.0.0.1. @defaultValue 7780, or a free port if another program uses that */
   readonly port?: number;
-  /** Begins with thirteen pretend friends, if you have no friend yet. @defaultValue false */
+  /** Starts the page in a demo with thirteen scripted friends, if you have no friend yet. @defaultValue false */
   readonly practise?: boolean;
 }
 
@@ -42,7 +42,7 @@ export interface ShownPage extends AsyncDisposable {
    * The URL to open. It contains the access key: anybody who has it can read everything, write as you and add friends.
    */
   readonly url: string;
-  /** Returns the page's URL, and a new single-use URL without the key. @internal */
+  /** Returns the page's URL, and a new single-use URL without the access key. @internal */
   newAddress(): PageAddress;
   /** Stops serving the page. The node keeps running. */
   close(): Promise<void>;
@@ -59,7 +59,8 @@ export interface ShownPage extends AsyncDisposable {
 export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
   check(node, options);
   const { port, practise = false } = options;
-  // With a given app, nothing is awaited before subscribing to it, because its first messages may be in flight.
+  // If the caller gave an app, await nothing before `NodeSource` subscribes to it, because the app's first messages may
+  // be in flight.
   const own =
     options.app === undefined
       ? await node.run(
@@ -69,7 +70,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       : undefined;
   const app = options.app ?? own!;
   const names = new DisplayNames(node);
-  // The friend page runs only the default chat, so it is not offered for another app.
+  // The page for invited friends' browsers runs only the default chat, so it is not offered for another app.
   const friendPage = async (): Promise<string | undefined> =>
     app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
   const source = new NodeSource({ node, app, names, frame: { canPractise: true }, friendPage });
@@ -100,7 +101,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       await end();
     };
     const origin = `http://127.0.0.1:${served.port}`;
-    // In the fragment, the key reaches no request, log or referrer.
+    // In the URL's fragment, the access key reaches no request, log or referrer.
     const url = `${origin}/#${key}`;
     newAddress = () => ({ url, urlOnce: origin + served.newTicket() });
     return { url, newAddress, close, [Symbol.asyncDispose]: close };

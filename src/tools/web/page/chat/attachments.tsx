@@ -29,7 +29,7 @@ function AttachmentView({ of, group }: { readonly of: Attachment; readonly group
   const { file, name, size, type } = of;
   const { loadedBytes = 0, from = 0 } = progress.value.get(file) ?? {};
   const [kind] = type.split('/');
-  // Images load without a click.
+  // Images up to `MAX_PICTURE_BYTES` load without a click. Other attachments wait until the user asks for them.
   const [isWanted, want] = useState(kind === 'image' && size <= MAX_PICTURE_BYTES);
   const isHere = loadedBytes === size;
   const address = useAddress(group, of, isHere || isWanted);

@@ -85,7 +85,7 @@ function hint(): string {
 export function Composer(): VNode {
   const field = useRef<HTMLTextAreaElement>(null);
   useEffect(() => {
-    // No autofocus on a touch screen, where the keyboard would hide the graph.
+    // No autofocus on a touch screen, where the keyboard would hide the friend graph.
     if (document.activeElement === document.body && matchMedia('(pointer: fine)').matches) field.current!.focus();
   }, []);
   const { text, changes } = draft();
@@ -97,7 +97,8 @@ export function Composer(): VNode {
       startEditing(last);
     }
     if (event.key === 'Escape' && changes !== undefined) clear(conversation.value);
-    // Safari ends an IME composition before the Enter that confirms it, and marks that key only with code 229.
+    // Safari ends an IME composition before the Enter that confirms it, and marks that key press only with `keyCode`
+    // 229.
     const isComposing = event.isComposing || (event as { readonly keyCode: number }).keyCode === 229;
     if (event.key !== 'Enter' || event.shiftKey || isComposing) return;
     event.preventDefault();

@@ -23,7 +23,7 @@ export function Timeline(): VNode {
       {conversations.value.length > 0 && <ConversationTabs />}
       <Proposals />
       {said.length > 0 && (
-        // The key resets the scroll position, so that each conversation opens at its end.
+        // Preact's `key` resets the scroll position, so that each conversation opens at its end.
         <div class="rows" key={conversation.value}>
           <ol onKeyDown={moveFocus}>
             {said.map((message, index) => (
@@ -132,7 +132,10 @@ function isDeliveredToAll({ mine, group, fates }: MessageView): boolean {
   return mine && group !== undefined && fates.length > 0 && fates.every(({ state }) => state === 'has');
 }
 
-/** Labels a message with its author. Gossip has no known author outside the demo, so it names the forwarding friend. */
+/**
+ * Labels a message with its author. Outside the demo, a gossip message has no known author, so its label names the
+ * forwarding friend.
+ */
 function speaker({ id, from, group }: MessageView): string {
   if (from === undefined) return '';
   if (group !== undefined) return nameOf(from);

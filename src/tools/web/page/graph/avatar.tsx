@@ -5,10 +5,10 @@ import { othersIn } from '../conversations.ts';
 import { demoGraph, friendOf, groups, isUp, selectPerson, myId, nameOf, person, conversation } from '../state.ts';
 import { heat, times } from '../format.ts';
 
-/** The radius in px for each ring: the user, friends, friends of friends, and so on. */
+/** An avatar's radius in px, by distance from the user: the user, friends, friends of friends, and so on. */
 const RADII = [34, 21, 15, 11, 9];
 const INITIAL_PX = 14;
-/** In the vertical layout, a status note beside the name needs more room than this. */
+/** In the vertical layout, a note such as "is away" follows a name only if each person has more px than this. */
 const NOTE_PX = 100;
 const LETTER_PX = 8;
 const MIN_LETTERS = 5;
@@ -28,7 +28,7 @@ function stateOf(id: string): readonly [state: string, note: string] {
   return isUp(known) ? ['up', ''] : ['away', ' is away'];
 }
 
-/** Truncates a name so that labels do not overlap. @param room in px */
+/** Truncates a name so that labels do not overlap. @param room the width available for the label, in px */
 function shortened(name: string, room: number): string {
   const letters = [...name];
   const most = Math.max(MIN_LETTERS, Math.floor(room / LETTER_PX));
@@ -39,7 +39,7 @@ interface AvatarProps {
   readonly id: string;
   readonly spot: Spot;
   readonly where: GraphLayout;
-  /** The hops that the shown message has left at this person; `undefined` if it has not arrived. */
+  /** The hops that the message in the graph has left at this person; `undefined` if the message has not arrived. */
   readonly left: number | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** The demo's explanation of how the user's message reached a stranger, with the next steps. */
+/**
+ * The demo's explanation of how the user's message reached a stranger, with buttons to invite a real friend and to save
+ * a picture.
+ */
 import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
 import { inviting } from '../panels/invite.tsx';

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { config } from '../state.ts';
 import { times } from '../format.ts';
 
-/** More dots would not fit into a line, so a number replaces them. */
+/** The most dots that the indicator draws. More would not fit into a line, so a number replaces them. */
 const MAX_DOTS = 5;
 
 export function HopIndicator({ left }: { readonly left: number }): VNode {

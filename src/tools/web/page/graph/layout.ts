@@ -28,11 +28,11 @@ export interface GraphInput {
 
 /** Below this width in px, the layout is vertical. */
 export const NARROW = 620;
-/** The space that a label below an avatar needs. */
+/** The least space per person along a ring, in px, that leaves room for a label below each avatar. */
 const NAME_PX = 44;
-/** The minimum share of space for a friend, relative to a more distant person. */
+/** The least space along a ring for a direct friend of the user, as a multiple of that for a more distant person. */
 const FRIEND_WEIGHT = 1.2;
-/** The offset of a ring's outline beyond its people, in hops. */
+/** How far a ring's outline lies beyond its avatars, as a fraction of the distance between two rings. */
 const BETWEEN = 0.42;
 
 export interface HopTree {
@@ -46,7 +46,7 @@ type Projection = (ring: number, across: number) => Point;
 
 /**
  * @param minRings the rings to reserve space for, even if they are empty
- * @param columns the columns over which to spread the friends, if one is too short
+ * @param columns the columns over which to spread the friends, if they do not fit into one
  */
 export function layOut(
   crowd: GraphInput,
@@ -139,7 +139,7 @@ function wavesOf(
     const points = Array.from({ length: 33 }, (_each, point) => place(index + 1 + BETWEEN, (point / 16 - 1) * 2));
     const line = points.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
     const middle = place(index + 1 + BETWEEN, 0);
-    // The last ring's outline may lie outside the frame.
+    // The last ring's outline may lie outside the drawing area, and is then not drawn.
     const path = (isDown ? middle.y > height : middle.x > width)
       ? ''
       : isDown

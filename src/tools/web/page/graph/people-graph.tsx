@@ -24,7 +24,7 @@ import {
 } from '../state.ts';
 import { heat } from '../format.ts';
 
-/** Placeholder nodes, drawn while the user has no friends. */
+/** Placeholder people, drawn while the user has no friends. */
 const GHOSTS = {
   friends: ['ghost-1', 'ghost-2', 'ghost-3'],
   ties: [
@@ -37,13 +37,15 @@ const GHOSTS = {
   ],
 } as const;
 const RINGS = ['your friends', 'their friends', 'and theirs'];
-/** The space for one person with a label. In the wide layout, labels can go beside the avatars. */
+/**
+ * The space in px for one avatar with its label. The wide layout needs less, since labels can go beside the avatars.
+ */
 const PERSON_PX = { wide: 26, narrow: 54 };
 const MIN_PEOPLE = 5;
 /** The distance between two columns of friends. */
 const COLUMN_PX = 150;
 const NO_TIES: readonly (readonly [string, string])[] = [];
-/** The frame's size in px until it has been measured. */
+/** The assumed width and height of the graph's container in px, until the container has been measured. */
 const FIRST_SIZE = [860, 440] as const;
 
 type GraphPerson = Pick<PersonView, 'id' | 'relation'> & {
@@ -171,7 +173,7 @@ function Waves({ where: { waves, isDown } }: { readonly where: GraphLayout }): V
   );
 }
 
-/** Animates the shown message's hops that have started. */
+/** Draws those transmissions of the shown message whose animation playback.ts has started. */
 function HopAnimations({
   where,
   friends,
@@ -239,7 +241,7 @@ function Onward({
   readonly where: GraphLayout;
   readonly left: number;
 }): VNode | null {
-  if (where.isTight) return null; // The label occupies that space.
+  if (where.isTight) return null; // The friend's label occupies the space of the rays.
   const [length, spread] = where.isDown ? [60, Math.min(26, where.room / 3)] : [130, 34];
   const rays = [-1, 0, 1].map((side) =>
     where.isDown

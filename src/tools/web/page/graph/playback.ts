@@ -1,4 +1,4 @@
-/** Chooses the message that the graph shows, and replays its hops in slow motion. */
+/** Chooses the message that the graph shows, and replays its transmissions from peer to peer (hops) in slow motion. */
 import { batch, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import type { HopView } from '../../page-protocol.ts';
@@ -12,7 +12,10 @@ export const drawn: Signal<readonly HopView[]> = signal([]);
 const FLIGHT_MS = 520;
 /** The minimum display time of a message: just long enough for its animation, since real chats move fast. */
 const SHOWN_MS = 800;
-/** The display time in the demo: long enough to read the message and, for the user's own, its delivery states. */
+/**
+ * A message's minimum display time in the demo: long enough to read it. `PRACTICE_OURS_MS` applies to the user's own
+ * message, and leaves time to read its delivery states, too.
+ */
 const PRACTICE_MS = 3_500;
 const PRACTICE_OURS_MS = 5_000;
 /** The most messages whose hops are retained: somewhat more than the page lists. */
@@ -44,7 +47,7 @@ function displayMs(): number {
   return isOurs ? PRACTICE_OURS_MS : PRACTICE_MS;
 }
 
-/** Replaces all hops with those of a snapshot. @param practises whether the demo is running */
+/** Replaces all recorded hops with those in a snapshot from the node. @param practises whether the demo is running */
 export function reset(hops: readonly HopView[], practises: boolean): void {
   isPractice = practises;
   hopsByMessage.clear();
@@ -52,7 +55,8 @@ export function reset(hops: readonly HopView[], practises: boolean): void {
 }
 
 /**
- * Records a hop. The first hop of a new message shows that message, after the current one's display time.
+ * Records one transmission of a message. A new message's first transmission makes the graph show that message, once the
+ * current one's display time is over.
  * @param isOpen whether the message's conversation is open
  */
 export function hopped(hop: HopView, isOpen: boolean): void {
@@ -60,7 +64,7 @@ export function hopped(hop: HopView, isOpen: boolean): void {
   if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
-  // In the demo, an answer to the user stays pinned.
+  // In the demo, the answer to the user's message is pinned, so that later messages do not replace it.
   const isAnswer = isPractice && isOurs;
   next = setTimeout(() => !isHeld.value && show(hop.message, isAnswer), Math.max(0, shownUntil - Date.now()));
 }
@@ -76,7 +80,10 @@ export function pathTo(id: string, peer: string): readonly string[] {
   return way.length > 1 ? way : [];
 }
 
-/** Returns the sender of the hop with the most hops left, which is the author if all hops are known. */
+/**
+ * Guesses a message's author: the sender of the transmission with the most hops left. The guess is right if all
+ * transmissions are known, as in the demo.
+ */
 export function authorOf(id: string): string {
   const way = hopsByMessage.get(id) ?? [];
   return (

@@ -21,7 +21,7 @@ interface Placement {
   readonly side: Side;
   /** The offset of the bubble's tail from its corner, in px. */
   readonly tail: number;
-  /** The penalty for covering avatars, leaving the frame, or using a less preferred position. */
+  /** The penalty for covering avatars, leaving the drawing area, or using a less preferred position. */
   readonly cost: number;
 }
 
@@ -32,7 +32,7 @@ const NAME_PX = 90;
 /** Half the width of a label below an avatar. */
 const NAME_HALF_PX = 18;
 const SIDES: readonly Side[] = ['above', 'below', 'before', 'after'];
-/** A bubble with a higher cost covers a friend, so it fades early. */
+/** A bubble whose `Placement.cost` exceeds this covers an avatar or leaves the drawing area, so it fades early. */
 const BRIEF_COST = 3;
 
 /** Renders the bubble at the position that covers the fewest people. */
@@ -64,7 +64,10 @@ export function Bubble({ text, origin, where, width, height }: BubbleProps): VNo
   );
 }
 
-/** Measures the text itself, because balanced lines are narrower than their box. */
+/**
+ * Measures the size that a bubble needs from its text, because lines wrapped by CSS `text-wrap: balance` are narrower
+ * than their box.
+ */
 function sizeOf(bubble: HTMLElement): readonly [number, number] {
   const { width } = bubble.style;
   bubble.style.width = '';

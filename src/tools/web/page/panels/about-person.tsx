@@ -1,4 +1,7 @@
-/** The details panel for a person: whether they received the shown message, their link, and actions on them. */
+/**
+ * The details panel for a person: whether they received the shown message, the network link to them, and buttons to
+ * rename, mute or remove them.
+ */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Role } from '../../../../groups/group.ts';
@@ -94,7 +97,10 @@ export function AboutPerson({ of }: { readonly of: PersonView }): VNode {
   );
 }
 
-/** The panel for a member of the open group who is no friend: a guest, or somebody whom another member admitted. */
+/**
+ * The panel for a member of the open group who is not the user's friend: somebody invited without friendship, or
+ * somebody whom another member admitted.
+ */
 export function AboutMember({ id }: { readonly id: string }): VNode {
   const of = { devices: [id], name: nameOf(id) };
   return (
@@ -136,8 +142,8 @@ function Mute({ of: { devices, name } }: { readonly of: Member }): VNode | null 
 }
 
 /**
- * Removes a member from the open group, which is separate from friendship. It asks first, since returning needs an
- * invite.
+ * The control that removes a member from the open group. A friendship ends only if the user ticks that, too. The
+ * control asks for confirmation, since the member needs an invite to return.
  */
 function Membership({ of: { devices, name, relation } }: { readonly of: Member }): VNode | null {
   const [isSure, beSure] = useState(false);

@@ -2,7 +2,7 @@
 import type { DeliveryView } from '../../page-protocol.ts';
 
 export interface DeliveryReason {
-  /** The text after a single name. `several` is its plural. */
+  /** The rest of a sentence that starts with one peer's name. `several` is the form that follows several names. */
   readonly one: string;
   readonly several: string;
   /** The action that the page offers: add the peer, or raise `hops` from 0. */
@@ -63,7 +63,7 @@ const AWAY: DeliveryReason = {
 };
 const SOON: DeliveryReason = { one: 'gets it in a moment', several: 'get it in a moment', isWaiting: true };
 
-/** Returns `undefined` unless the message is waiting, refused, or held for an offline peer. */
+/** Explains why a peer lacks a message; `undefined` unless the delivery state is `waiting`, `refused` or `away`. */
 export function reasonOf({ state, reason }: DeliveryView): DeliveryReason | undefined {
   if (state === 'away') return AWAY;
   if (state !== 'waiting' && state !== 'refused') return undefined;

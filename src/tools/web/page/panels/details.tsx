@@ -86,8 +86,8 @@ function Origin({ message: { mine, from, group, at, hops } }: { readonly message
 }
 
 /**
- * Guesses whether a friend forwarded a message or wrote it. Gossip has no author, so this assumes that the friend's
- * `hops` equals the user's.
+ * Guesses whether a friend forwarded a message or wrote it. Gossip names no author, so the guess goes by the hops left,
+ * and assumes that the friend's `hops` setting equals the user's.
  */
 function isPassedOn(hops: number): boolean {
   return hops < config.value.hops - 1;
@@ -142,7 +142,10 @@ function reasonsIn(fates: readonly DeliveryView[]): readonly (readonly [Delivery
   return [...found];
 }
 
-/** Lists a group message's delivery states. A large group has no receipts, so its online members are only `here`. */
+/**
+ * Lists a group message's delivery states. A large group has no receipts, so its online members have the state `here`,
+ * not `has`.
+ */
 function Members({ message: { fates } }: { readonly message: MessageView }): VNode {
   const [has, here, away] = [withState(fates, 'has'), withState(fates, 'here'), withState(fates, 'away')];
   return (

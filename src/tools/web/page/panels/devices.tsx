@@ -79,7 +79,7 @@ function Link({ of: { link: text, page, isLocal } }: { readonly of: Invitation }
   );
 }
 
-/** Confirms the removal of a lost device. Forcing it may lose messages that have not been replicated. */
+/** Confirms the removal of a lost device. A forced removal may lose that device's unreplicated messages. */
 function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readonly device: Device }): VNode {
   const remove = (now: boolean) => async (): Promise<void> => {
     const still = (await ask({ do: 'lose', device: id, now })) as readonly StillThere[];
@@ -102,12 +102,12 @@ function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readon
   );
 }
 
-/** A modal dialog that asks the user to confirm a device which has used the device link. */
+/** A modal dialog that asks the user to confirm a device which has opened the invite link for a new device. */
 export function Newcomer(): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const { newcomer } = me.value ?? {};
   useEffect(() => {
-    // The dialog may still be open for another device.
+    // Close first, because the dialog may still be open for a previous device.
     dialog.current!.close();
     if (newcomer !== undefined) dialog.current!.showModal();
   }, [newcomer?.code]);

@@ -21,33 +21,40 @@ const FRIENDSHIP = '\n';
 const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link that works while you are here.';
 /** The group that the user chose for the invite; "" for a new group. */
 const chosen = signal<string | undefined>(undefined);
-/** The default target is a new group, or only a friendship if the page shows the user's own app. */
+/**
+ * The group that the invite leads into. The default is a new group, or `FRIENDSHIP` (no group) if the page shows
+ * another app than the default chat.
+ */
 const targetGroup = computed(() => chosen.value ?? (all.value?.app === DEFAULT_CHAT.app ? '' : FRIENDSHIP));
-/** The options of the shown link while it has not been copied or used. Reopening the dialog then reuses the link. */
+/**
+ * The options of the shown invite link, as one string, until the link is copied or used. While they match, reopening
+ * the dialog reuses the link.
+ */
 let unused = '';
 /** How many people the invite is for. */
 const people = signal(1);
-/** Whether those who join the group become friends, too. */
+/** Whether those who join the group through the invite also become the user's friends. */
 const befriends = signal(true);
 const isForGuests = computed(() => !befriends.value && targetGroup.value !== FRIENDSHIP);
-/** The other members of all groups. A guest who joins appears only here, not among the friends. */
+/** The other members of all groups. Somebody who joins without becoming a friend appears only in this list. */
 const members = computed(() =>
   groups.value.flatMap(({ name, people: inside }) =>
     inside.flatMap(({ id, me }) => (me ? [] : { group: name, key: `${id} ${name}` })),
   ),
 );
-/** Whether the user wants an invite that other members can honour, too. */
+/** Whether the user wants an invite with which other members can admit the invited person, too. */
 const wantsAnyMember = signal(true);
 const hasOthers = computed(() => members.value.some(({ group }) => group === targetGroup.value));
 const isForAnyMember = computed(() => wantsAnyMember.value && hasOthers.value);
-/** Counts requests for a link, so that the answer to a superseded one is dropped. */
+/** Counts requests for an invite link, so that the answer to a superseded one is dropped. */
 let requests = 0;
-/** Whether the link is made only when the user presses its button. */
+/** Whether the invite link is made only when the user presses "Make the link", instead of automatically. */
 const isOnRequest = signal(false);
 
 /**
- * Makes the link for the current options.
- * @param isAsked whether the user pressed the button. A link for any member uses up grants, so it is made only then
+ * Makes the invite link for the dialog's current options.
+ * @param isAsked whether the user pressed the button. A link with which any member can admit people uses up grants in
+ *   the membership log, so it is made only on request
  */
 async function prepare(isAsked = false): Promise<void> {
   const [group, count, guests, anyMember] = [targetGroup.value, people.value, isForGuests.value, isForAnyMember.value];
@@ -63,7 +70,7 @@ async function prepare(isAsked = false): Promise<void> {
       people: count,
       ...(group !== FRIENDSHIP && { group, befriend: !guests, anyMember }),
     })) as Invitation;
-    // The user may have changed the options meanwhile.
+    // Drop the link if the user changed the options while the node was making it.
     if (request === requests) [invitation.value, unused] = [made, guests ? '' : wanted];
   } catch (error) {
     problem.value = anyMember ? `${NOT_FOR_ANY_MEMBER} ${(error as Error).message}` : (error as Error).message;
@@ -90,7 +97,7 @@ export function Invite(): VNode {
     unused = '';
     // The dialog stays open if the invite is for several people.
     inviting.value = people.value > 1;
-    // For a group, conversations.ts announces the new member.
+    // Tell screen readers of a new friend. For an invite to a group, conversations.ts makes the announcement.
     if (targetGroup.value === FRIENDSHIP) announcement.value = 'You have a new friend';
   }, [inviting.value, added.value, members.value]);
   return (

@@ -1,4 +1,4 @@
-/** The user's dialog: name, devices, backups, and the roles and exit of the open conversation. */
+/** The user's dialog: name, devices, backups, and the open group's roles and the button to leave it. */
 import { signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
@@ -98,7 +98,10 @@ function Backup(): VNode {
   );
 }
 
-/** Lists the backups for revoking. Until then, anybody with a backup's file and words can act as the user. */
+/**
+ * Lists the backups, each with a button to revoke it. Until then, anybody with a backup's file and passphrase can act
+ * as the user.
+ */
 function Backups(): VNode {
   const { backups = [] } = me.value ?? {};
   const revoke = (id: string) => async (): Promise<void> => {
@@ -121,7 +124,7 @@ function Backups(): VNode {
   );
 }
 
-/** The choice of no successor, which leaves the group without an owner. */
+/** The option with which a leaving owner names no successor, so that the group has no owner afterwards. */
 const NOBODY = 'nobody';
 
 function Conversation(): VNode | null {

@@ -2,10 +2,13 @@
 import { generate } from 'lean-qr';
 import type { VNode } from 'preact';
 
-/** The quiet zone around the code, in modules. Scanners need it. */
+/** The width of the blank border that scanners need around a QR code, in modules (the code's squares). */
 const MARGIN = 3;
 
-/** One SVG path stays sharp at any size. The code is dark on white even in dark mode, as scanners expect. */
+/**
+ * Draws a QR code as one SVG path, which stays sharp at any size. The code is dark on white even in dark mode, as
+ * scanners expect.
+ */
 export function QrCode({ text, name }: { readonly text: string; readonly name: string }): VNode {
   const code = generate(text);
   let path = '';

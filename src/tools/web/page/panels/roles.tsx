@@ -90,7 +90,10 @@ export function Roles(): VNode | null {
   );
 }
 
-/** Lists proposals for a new owner. They are collapsed, because one that the user does not accept stays for good. */
+/**
+ * Lists proposals for a new owner. Each is collapsed, because a proposal that the user does not accept never
+ * disappears.
+ */
 export function Proposals(): VNode {
   const { proposals = [] } = (myRole.value && groupWithRoles.value?.roles) ?? {};
   return (
@@ -120,7 +123,10 @@ interface ChangeProps {
   readonly warning?: string;
 }
 
-/** A button for one role change. It asks first if there is a warning, or if offline members may have newer messages. */
+/**
+ * A button for one role change. It asks first if there is a warning, or if making somebody a reader could lose messages
+ * that only offline members have.
+ */
 function Change({ label, change, warning }: ChangeProps): VNode {
   const [question, setQuestion] = useState('');
   const [failure, setFailure] = useState('');
