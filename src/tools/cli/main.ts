@@ -8,7 +8,7 @@ import { HOME } from './arguments.ts';
 import { addChat } from './commands/chat.ts';
 import { addConfig } from './commands/config.ts';
 import { addInvites } from './commands/invites.ts';
-import { addLink } from './commands/link.ts';
+import { addLink } from './commands/link-device.ts';
 import { addMe } from './commands/backup.ts';
 import { addNode } from './commands/node.ts';
 import { addPals } from './commands/pals.ts';

@@ -2,7 +2,7 @@
  * `eclipse`: an eclipse attack, in which attackers flood the overlay with Joins while honest newcomers join. Sans-I/O.
  */
 import type { OverlayContact } from '../../../network/hyparview/messages.ts';
-import { Attacker } from '../attacker.ts';
+import { Attacker } from '../eclipse-attacker.ts';
 import type { NodeIndex } from '../nodes.ts';
 import { giantNodes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
