@@ -98,7 +98,8 @@ export function runPass(options: ScenarioOptions): ScenarioOutcome<PassFigures> 
   const people = topologyOf(options, options.graph ?? 'overlay', random.fork('friends'));
   const trace = new TraceHash();
   const spied = withSpies(options, people, random, trace);
-  return { traceHash: trace.toString(), figures: { ...spied, ...withBlackHoles(options, people, random, trace) } };
+  const figures = { ...spied, ...withBlackHoles(options, people, random, trace) };
+  return { traceHash: trace.toString(), figures };
 }
 
 type Spied = Pick<
