@@ -51,7 +51,7 @@ export interface Remembered extends Seen {
 /** One entry of the seen-set, in the form for export to another machine. */
 export interface SeenEntry extends Seen {
   readonly id: RumorId;
-  /** The time of first arrival, in ms since 1970, rounded down to six hours. */
+  /** When the rumor first reached this node, in ms since 1970, rounded down to six hours. */
   readonly sinceMs: number;
 }
 

@@ -267,8 +267,8 @@ export class GroupMembers {
       });
     // `introduce` signs the undone removal again, if this device has the authority.
     this.introduce();
-    // This device may be the only one that saw the undone removal count. Rotating records that fact in the new `secret`
-    // statement, on disk and for the other members.
+    // Perhaps only this device saw the removal take effect before it was undone. The `secret` statement of a key
+    // rotation records that fact, on disk and for the other members.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 

@@ -206,7 +206,10 @@ export interface MembershipLog {
    * @param unseen ids of statements that the devices signed and nobody has seen yet, and that are to count all the same
    */
   remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object>;
-  /** Ends a grant that nobody has seen yet: that of an unused backup. Yields nothing if it has ended already. */
+  /**
+   * Yields the statement that revokes an unused backup's grant, which is only in the backup file and not yet in the
+   * membership log. Yields nothing if the grant has ended already, or under group protocol v1.
+   */
   revoke(grant: string): Iterable<object>;
   /** Rotates the group key: replaces all epoch secrets by a new one. */
   rotateKey(newSecret: () => string): Iterable<object>;

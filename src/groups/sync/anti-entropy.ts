@@ -62,7 +62,7 @@ export interface VersionedReplica extends Replica {
   forLegacy(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
-/** A replica whose deltas and summaries may be partial. */
+/** A replica whose deltas may be truncated to a size, and whose summary may omit data that it has pruned. */
 export interface PartialReplica extends Replica {
   /** The summary of a member that has merged `missing(theirs, maxBytes)`. `undefined` if that delta is complete. */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;

@@ -49,7 +49,7 @@ export interface TopicsPort {
    * @returns a function that releases them
    */
   contact(addresses: readonly string[]): () => void;
-  /** The reason why the link to a peer ended; `undefined` while there is a link. */
+  /** The reason why the link to a peer ended, if that link is the last one of this node to have ended. */
   linkEnd(peer: PeerId): string | undefined;
 }
 

@@ -221,9 +221,9 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * Chooses the snapshot's newer state ({@link SnapshotTip}) as the starting point of the first replay. Returns
-   * `undefined` if there is no tip, if a call that it lacks sorts before it, or if this replay has to take a snapshot,
-   * whose position lies before the tip.
+   * Lets the replay at startup begin at the tip: a checkpoint of the object that was saved after the snapshot. Returns
+   * `undefined` if there is no tip, if a call that the tip lacks sorts before the tip, or if this replay has to take a
+   * new snapshot, whose position lies before the tip.
    */
   #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
     if (!this.#isStart || tip === undefined) return undefined;

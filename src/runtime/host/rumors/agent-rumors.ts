@@ -171,8 +171,8 @@ export class AgentRumors {
   }
 
   /**
-   * Calls back once the agent has handled every rumor that is in the topic's log now. The Acks for those rumors are
-   * sent without the usual delay.
+   * Calls back once the agent has handled every rumor that is in the topic's log now, or cannot handle them because it
+   * is stuck or not ready. The Acks for those rumors are sent without the usual delay.
    */
   barrier(done: () => void): void {
     if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();

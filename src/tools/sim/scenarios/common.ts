@@ -60,7 +60,7 @@ export interface ScenarioOptions {
   readonly spies: number;
   /** `pass`: share of the nodes that drop every rumor that they get as a proxy. */
   readonly blackHoles: number;
-  /** `pass`: the number of messages that the spies know to have the same unknown author, 1 to 1,000. */
+  /** In the scenario `pass`: how many messages the spies can link to one unknown author, 1 to 1,000. */
   readonly linked: number;
   /** Called now and then with the progress of the run. */
   readonly progress: (text: string) => void;
