@@ -8,9 +8,9 @@ import { KEEPER } from '../src/groups/keepers/server/wire.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { startNode } from '../src/node/node.ts';
 import { seededRandom } from '../src/base/random.ts';
-import type { AnyLevel } from '../src/store/database/database.ts';
+import type { AnyLevel } from '../src/store/database/level-helpers.ts';
 import { createIdentity } from '../src/transport/identity.ts';
-import { MemoryNetwork } from '../src/transport/memory.ts';
+import { MemoryNetwork } from '../src/transport/memory-transport.ts';
 import { lyingKeeper } from './lying-keeper.ts';
 import type { Lie } from './lying-keeper.ts';
 

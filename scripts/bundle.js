@@ -74,7 +74,7 @@ export async function bundle(home = root) {
   );
   const entries = Object.values({ ...exports, ...imports }).filter(({ node }) => node?.includes('/bundled/'));
   const options = {
-    // Side by side: `src/tools/paths.ts` finds the pages from there, too.
+    // Side by side: `src/tools/package-paths.ts` finds the pages from there, too.
     entryPoints: entries.map((entry) => ({ in: entry.default, out: entry.node.replace(/.*\/|\.js$/g, '') })),
     absWorkingDir: home,
     outdir: dirname(entries[0].node),

@@ -20,28 +20,28 @@ const ELSEWHERE = {
     'Headers without content that wait in RAM for their take-back': 'groups/messages/erasure/eraser.ts MAX_BLANKS',
     'Ids of live messages in RAM, whatever `retention` says': 'runtime/broadcast/flooder.ts MAX_MESSAGES',
     'Messages that a device repairs after it ran on an old copy of its directory':
-      'groups/messages/forks.ts MAX_COMPARED',
+      'groups/messages/fork-repair.ts MAX_COMPARED',
     'Schemas that look alike and share one object of a group': 'groups/api/schema-facades.ts MAX_SCHEMAS',
     'Groups that were left offline, and whose goodbye waits': 'groups/invites/group-registry-agent.ts MAX_PENDING_LEAVES',
     'Groups that were left, and whose goodbye a device remembers': 'groups/invites/group-registry-agent.ts MAX_PASTS',
     'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
     'One value in a document. A larger one stays on its device.': 'integrations/yjs/shared-document.ts MAX_VALUE_BYTES',
-    'One difference of a `Replica`': 'groups/sync/replicas.ts MAX_PACKED_BYTES',
+    'One difference of a `Replica`': 'groups/sync/built-in-replicas.ts MAX_PACKED_BYTES',
   },
   'Groups with roles': {
     'Devices and unused places of links': 'groups/membership/v3/v3-roster.ts MAX_OPEN',
     'Admissions on record, including ended ones, up to which a node invites':
       'groups/membership/v3/evaluation.ts MAX_GRANTS / 2',
     'Admissions on record that members count': 'groups/membership/v3/evaluation.ts MAX_GRANTS',
-    'Admissions of other people that one device has on record': 'groups/membership/v3/evaluation-turn.ts QUOTAS.add',
-    'Own devices and backups that one device admits': 'groups/membership/v3/evaluation-turn.ts QUOTAS.claim / 2',
+    'Admissions of other people that one device has on record': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.add',
+    'Own devices and backups that one device admits': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.claim / 2',
     'Devices and backups of one person on record, up to which a node links more':
       'groups/membership/v3/evaluation.ts MAX_CLAIMS / 2',
     'Devices and backups of one person on record that members count': 'groups/membership/v3/evaluation.ts MAX_CLAIMS',
     'Removals that one device has on record. Leaving needs none.':
-      'groups/membership/v3/evaluation-turn.ts QUOTAS.remove',
-    'Demotions to reader that one device has on record': 'groups/membership/v3/evaluation-turn.ts QUOTAS.restrict',
-    'Promotions from reader that one device has on record': 'groups/membership/v3/evaluation-turn.ts QUOTAS.release',
+      'groups/membership/v3/per-person-evaluation.ts QUOTAS.remove',
+    'Demotions to reader that one device has on record': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.restrict',
+    'Promotions from reader that one device has on record': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.release',
     'Void messages of all readers': 'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
     'Bytes of void messages, and of void app entries, each': 'groups/roles/void-quota.ts MAX_VOID_BYTES',
     'Former members of one inviter whose messages stay':
@@ -54,34 +54,34 @@ const ELSEWHERE = {
     'Admissions, including those of departed devices': 'groups/membership/v2/evaluation.ts MAX_GRANTS',
     'Devices that one person has let in and that are still members': 'groups/membership/v1/v1-roster.ts MAX_ADMITTED',
     'Invites, and removals, that one device can ever sign. The last removal is for leaving.':
-      'groups/membership/statements.ts MAX_PER_GRANT',
+      'groups/membership/statement-types.ts MAX_PER_GRANT',
   },
   'Apps in a group': {
-    'Share of `maxSavedBytes` up to which the apps of a device write': 'groups/messages/app-entries.ts WRITE_SHARE',
+    'Share of `maxSavedBytes` up to which the apps of a device write': 'groups/messages/app-entry-manager.ts WRITE_SHARE',
     'Share of `maxSavedBytes` up to which it stores the app messages of others':
-      'groups/messages/app-entries.ts STORE_SHARE',
+      'groups/messages/app-entry-manager.ts STORE_SHARE',
     'Share of the quota for writing at which apps get `nearly-full`': 'node/in-group/log-status.ts NEARLY_FULL_SHARE',
-    "Overhead of an app's data, within the size of one message": 'node/in-group/message.ts ENTRY_OVERHEAD_BYTES',
-    'Content of revoked messages that a device retains for agents': 'groups/messages/app-entries.ts MAX_REVOKED_BYTES',
+    "Overhead of an app's data, within the size of one message": 'node/in-group/app-message-codec.ts ENTRY_OVERHEAD_BYTES',
+    'Content of revoked messages that a device retains for agents': 'groups/messages/app-entry-manager.ts MAX_REVOKED_BYTES',
     "Gaps in one author's app messages that a device tracks": 'groups/messages/app-log.ts MAX_HOLES',
-    'Gaps in one request': 'groups/messages/app-entries.ts MAX_ASKED',
+    'Gaps in one request': 'groups/messages/app-entry-manager.ts MAX_ASKED',
   },
   'Names and data': {
-    'The name of a person, a group, a topic, an agent, a mark or a label': 'marks/names.ts MAX_NAME_BYTES',
+    'The name of a person, a group, a topic, an agent, a mark or a label': 'marks/name-validation.ts MAX_NAME_BYTES',
     'Labels of one friend': 'pals/core/labels.ts MAX_LISTS_PER_PAL',
     'Levels of nesting in data. A message in a group has one less, and a status two less.':
       'marks/payload-format.ts MAX_DEPTH',
     'Values of one depth that are tested one by one for whether a schema needs them':
-      'marks/outgoing-data.ts MAX_SINGLY',
+      'marks/strip-undeclared-fields.ts MAX_SINGLY',
   },
   Invites: {
     'People for one invite': 'pals/invite-table.ts MAX_PEOPLE',
     'Lifetime of an invite, by default': 'pals/invite-link.ts INVITE_LIFE_MS',
     'Longest lifetime of an invite': 'pals/invites.ts MAX_INVITE_LIFE_MS',
     'Invites of one node. Past it, the one that expires first ends.': 'pals/invite-table.ts MAX_INVITES',
-    'Characters of a link': 'pals/pasted-link.ts MAX_LINK_LENGTH',
-    'Characters of a pasted text in which a link is found': 'pals/pasted-link.ts MAX_TEXT_LENGTH',
-    'Links in a pasted text that are tried': 'pals/pasted-link.ts MAX_LINKS',
+    'Characters of a link': 'pals/find-pasted-invite.ts MAX_LINK_LENGTH',
+    'Characters of a pasted text in which a link is found': 'pals/find-pasted-invite.ts MAX_TEXT_LENGTH',
+    'Links in a pasted text that are tried': 'pals/find-pasted-invite.ts MAX_LINKS',
     'Devices that an `anyMember` link names': 'groups/invites/any-member/link-format.ts MAX_CONTACTS',
     'Size of their ids and addresses': 'groups/invites/any-member/link-format.ts MAX_CONTACT_BYTES',
     'Time for which an expired `anyMember` link holds its places, unless the inviter needs them':
@@ -90,13 +90,13 @@ const ELSEWHERE = {
   },
   Files: {
     'One file': 'groups/files/attachment.ts MAX_FILE_BYTES',
-    'Largest file that loads by itself, by default': 'groups/files/group-files.ts LOADED_BYTES',
+    'Largest file that loads by itself, by default': 'groups/files/lazy-group-files.ts LOADED_BYTES',
     'Files of one message that load by themselves': 'groups/files/attachment.ts MAX_IN_MESSAGE',
     'Characters of a file name': 'groups/files/attachment.ts MAX_NAME_CHARACTERS',
     'Size of a file name': 'groups/files/attachment.ts MAX_NAME_BYTES',
     'Members from which a file loads at once': 'groups/files/download-scheduler.ts MAX_SOURCES',
     'Your files in one backup': 'groups/attachments/backed-up-files.ts MAX_BACKUP_BYTES',
-    'Taken-back attachments of a group that `send` still refuses': 'groups/attachments/taken-back-files.ts MAX_SPENT',
+    'Taken-back attachments of a group that `send` still refuses': 'groups/attachments/file-garbage-collector.ts MAX_SPENT',
   },
   Gossip: {
     'Hops of a message': 'base/limits.ts MAX_HOPS',
@@ -104,15 +104,15 @@ const ELSEWHERE = {
     'Subscribers that an app recognises as returning': 'wrapper/saved/known-subscribers.ts MAX_KNOWN_SUBSCRIBERS',
     'Messages in the log of one app, which its node can still forward':
       'runtime/host/rumors/agent-rumors.ts MAX_RUMORS',
-    'Share of that log for older messages that offline friends are missing': 'runtime/exchange/log.ts RETAINED_SHARE',
-    'Time for which messages wait for an offline friend': 'runtime/exchange/peers.ts RETENTION_SECONDS',
+    'Share of that log for older messages that offline friends are missing': 'runtime/exchange/rumor-log.ts RETAINED_SHARE',
+    'Time for which messages wait for an offline friend': 'runtime/exchange/topic-peers.ts RETENTION_SECONDS',
     'Age of the messages that a newcomer gets, where `tell` is `anybody`':
       'runtime/exchange/rumor-sender.ts RECENT_SECONDS',
     'Messages that such a newcomer gets': 'runtime/exchange/rumor-sender.ts MAX_RECENT',
     'Bytes that such a newcomer gets': 'runtime/exchange/rumor-sender.ts MAX_RECENT_BYTES',
     'Messages of one app in RAM': 'runtime/host/rumors/agent-rumors.ts MAX_BYTES',
     'Messages of one app that wait for the disk. A peer that sends more loses its link.':
-      'runtime/exchange/log.ts MAX_UNWRITTEN_BYTES',
+      'runtime/exchange/rumor-log.ts MAX_UNWRITTEN_BYTES',
     'Flow-control window: messages that a subscriber may leave unacknowledged': 'runtime/exchange/peer.ts WINDOW',
     'That window, including the messages that the subscriber requested': 'runtime/exchange/peer.ts MAX_IN_FLIGHT',
     'Offered messages that an app is missing. Past it, the peer that offered most loses its link.':
@@ -139,11 +139,11 @@ const ELSEWHERE = {
     'Sealed boxes that wait for one device': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
     'Sealed boxes of one writer': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
-    'Friends whom a group asks to be keepers': 'groups/keepers/client/group-keepers.ts MAX_ASKED',
+    'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
     'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
-    'Keepers that are friends of other members only': 'groups/keepers/client/group-keepers.ts MAX_ANNOUNCED',
+    'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
     'Keepers of departed members that a device still has to read': 'groups/keepers/client/former-keepers.ts MAX_FORMER',
-    "Members that hold a device's documents without opening them": 'groups/keepers/client/group-keepers.ts MAX_MEMBERS',
+    "Members that hold a device's documents without opening them": 'groups/keepers/client/keeper-selection.ts MAX_MEMBERS',
     'Documents of other members that a device holds without opening them':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Traffic for the redactions of one group at one keeper, in a burst':
@@ -154,7 +154,7 @@ const ELSEWHERE = {
     'Items in one such span': 'groups/keepers/redaction/upload-index.ts SPAN_ITEMS',
   },
   'Node, command and page': {
-    'Difference between the clocks of two nodes': 'transport/channel/certificate.ts CLOCK_TOLERANCE_MS',
+    'Difference between the clocks of two nodes': 'transport/channel/static-key-certificate.ts CLOCK_TOLERANCE_MS',
     'Sockets at one listening address, by default': 'transport/ws/ws.ts DEFAULT_MAX_SOCKETS',
     'Time slice of one peer when many keep the node busy. Strangers share one.':
       'transport/links/read-scheduler.ts TURN_MS',
@@ -167,15 +167,15 @@ const ELSEWHERE = {
     'Characters that are read for the six words of a backup': 'tools/cli/commands/backup.ts MAX_TYPED',
     'The latest files that `/save` knows': 'tools/cli/chat/received-files.ts MAX_FILES',
     'A graph file of `hearsay sim`': 'tools/cli/commands/sim.ts MAX_GRAPH_BYTES',
-    'Edges in an edge list': 'tools/sim/gossip/graphs.ts MAX_EDGES',
-    'Characters of one line of an edge list': 'tools/sim/gossip/graphs.ts MAX_LINE_LENGTH',
+    'Edges in an edge list': 'tools/sim/gossip/friend-graph-models.ts MAX_EDGES',
+    'Characters of one line of an edge list': 'tools/sim/gossip/friend-graph-models.ts MAX_LINE_LENGTH',
     'Characters of a message that you write in the page': 'tools/web/command-schema.ts MAX_TEXT',
     'Files of a message that you write in the page': 'tools/web/command-schema.ts MAX_FILES',
     'The latest messages of a group that the page shows': 'tools/web/group-observer.ts MAX_STORED',
     'Characters of one message that the page shows': 'tools/web/message-text.ts MAX_SHOWN',
     'Files of one message that the page shows': 'tools/web/group-observer.ts MAX_FILES',
-    'Browsers that show the page at once': 'tools/web/server/serve.ts MAX_PAGES',
-    'Data that one of those browsers may leave unread': 'tools/web/server/serve.ts MAX_UNREAD_BYTES',
+    'Browsers that show the page at once': 'tools/web/server/page-server.ts MAX_PAGES',
+    'Data that one of those browsers may leave unread': 'tools/web/server/page-server.ts MAX_UNREAD_BYTES',
   },
 };
 

@@ -29,8 +29,8 @@ const { decodeMessage, encodeMessage } = /** @type {typeof import('../../src/net
 const { MessageRouter } = /** @type {typeof import('../../src/network/peers/wire/router.ts')} */ (
   await built('network/peers/wire/router')
 );
-const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/topic-names.ts')} */ (
-  await built('network/peers/wire/topic-names')
+const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/blinded-topic-names.ts')} */ (
+  await built('network/peers/wire/blinded-topic-names')
 );
 const { seededRandom } = /** @type {typeof import('../../src/base/random.ts')} */ (await built('base/random'));
 const { openStore } = /** @type {typeof import('../../src/store/open-store.ts')} */ (await built('store/open-store'));

@@ -5,7 +5,7 @@
 import type { Observable } from 'rxjs';
 import type { PeerId, RumorId } from './ids.ts';
 import type { Random } from './random.ts';
-import type { Registers } from './register-crdt.ts';
+import type { Registers } from './trust-settings-crdt.ts';
 
 /**
  * The name under which an agent publishes data for subscribers: `/` and segments, such as `/notes/latest`. Paths that

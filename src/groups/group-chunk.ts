@@ -5,5 +5,5 @@
 export { loadRareCalls } from './api/rare-calls-loader.ts';
 export { GroupHandle } from './api/group-handle.ts';
 export { runGroup } from './core/group-shell.ts';
-export { protocolOf } from './protocol.ts';
+export { protocolOf } from './protocol-versions.ts';
 export { isRecord } from './sync/summaries.ts';

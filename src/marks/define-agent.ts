@@ -3,9 +3,9 @@ import { refuse } from '../base/agent.ts';
 import type { Agent, Bowl, Effects, Mark, MarkedData, Path } from '../base/agent.ts';
 import { expectObject } from '../base/argument-checks.ts';
 import { expect, HearsayError } from '../base/errors.ts';
-import { isMark } from './names.ts';
-import { isSchema, validate } from './schema.ts';
-import type { InputOf, OutputOf, Schema } from './schema.ts';
+import { isMark } from './name-validation.ts';
+import { isSchema, validate } from './schema-validation.ts';
+import type { InputOf, OutputOf, Schema } from './schema-validation.ts';
 
 /** The schema of each poke's data, by mark. */
 export type PokeSchemas = Readonly<Record<Mark, Schema>>;

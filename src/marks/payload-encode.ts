@@ -3,7 +3,7 @@
  * invalid data throw.
  */
 import { HearsayError } from '../base/errors.ts';
-import { keepNewest } from '../base/util/keep-newest.ts';
+import { keepNewest } from '../base/util/fifo-eviction.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import { giveBack, lend } from '../base/util/buffer-pool.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';

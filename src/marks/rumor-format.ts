@@ -12,9 +12,9 @@ import { HearsayError } from '../base/errors.ts';
 import { uncheckedRumorId } from '../base/ids.ts';
 import type { RumorId } from '../base/ids.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
-import { keepNewest } from '../base/util/keep-newest.ts';
+import { keepNewest } from '../base/util/fifo-eviction.ts';
 import { TextCache } from './text-cache.ts';
-import { isMark, isName, MAX_NAME_BYTES } from './names.ts';
+import { isMark, isName, MAX_NAME_BYTES } from './name-validation.ts';
 
 /** The mark of pokes that hand a rumor to a proxy. */
 export const GOSSIP_RUMOR = 'gossip-rumor';

@@ -7,6 +7,6 @@ export { createNode } from './create-node.ts';
 export { bridge } from './topics/bridge.ts';
 export { verifyAgent } from '../base/agent-signature.ts';
 export { createIdentity, identityFromSeed, openIdentity } from '../transport/identity.ts';
-export { MemoryNetwork } from '../transport/memory.ts';
+export { MemoryNetwork } from '../transport/memory-transport.ts';
 export { rtcTransport } from '../transport/rtc/rtc-transport.ts';
 export { wsTransport } from '../transport/ws/ws-transport.ts';

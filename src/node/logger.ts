@@ -8,7 +8,7 @@ import { TokenBucket } from '../base/util/token-bucket.ts';
 import type { Rumor } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
 import { HearsayError } from '../base/errors.ts';
-import type { NodeEvent } from '../network/peers/events.ts';
+import type { NodeEvent } from '../network/peers/node-events.ts';
 import type { RunningApp } from './app.ts';
 
 export type LogFields = Readonly<Record<string, string | number | boolean>>;

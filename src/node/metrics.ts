@@ -1,6 +1,6 @@
 /** Collects the figures of `node.metrics`. */
 import type { NodeMetrics } from '../base/metrics.ts';
-import type { NodeEvent, NodeEvents } from '../network/peers/events.ts';
+import type { NodeEvent, NodeEvents } from '../network/peers/node-events.ts';
 import type { Peers } from '../network/peers/peers.ts';
 import type { RunningApp } from './app.ts';
 

@@ -2,7 +2,7 @@
 import { makeNearby } from '#nearby';
 import type { Clock } from '../base/clock.ts';
 import type { Nearby } from '../network/nearby/nearby-types.ts';
-import type { NodeEvents } from '../network/peers/events.ts';
+import type { NodeEvents } from '../network/peers/node-events.ts';
 import type { Peers } from '../network/peers/peers.ts';
 import { parseAddress, privateNetworkOf } from '../transport/address/address.ts';
 import type { CheckedOptions } from './options.ts';

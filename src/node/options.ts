@@ -10,7 +10,7 @@ import { peerId } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
 import { limits, nodeLimits } from '../base/limits.ts';
 import type { Limits, NodeLimits } from '../base/limits.ts';
-import { isPersonName } from '../marks/names.ts';
+import { isPersonName } from '../marks/name-validation.ts';
 import { formatAddress, isDialable, parseAddress, readAddress } from '../transport/address/address.ts';
 import type { Identity } from '../transport/identity.ts';
 import type { Transport } from '../transport/transport.ts';

@@ -18,7 +18,7 @@ export interface SeenHandle {
   restore(entries$: Observable<SeenEntry>): Promise<number>;
 }
 
-const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-transfer.ts'));
+const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-export-import.ts'));
 
 /** The most entries that `restore` writes in one commit, the same as when a seen-set is restored from a file. */
 const BATCH_SIZE = 1000;

@@ -13,14 +13,14 @@ import * as z from 'zod/mini';
 import { HearsayError } from '../base/errors.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import type { PeerId } from '../base/ids.ts';
-import { isPersonName } from '../marks/names.ts';
+import { isPersonName } from '../marks/name-validation.ts';
 import { decodePayload, encodePayload } from '../marks/payload.ts';
 import { orElse } from '../base/util/zod-fallback.ts';
 import { isAddress, isDialable, parseAddress } from '../transport/address/address.ts';
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
 import { TOKEN_BYTES } from './messages.ts';
-import { findLinks } from './pasted-link.ts';
+import { findLinks } from './find-pasted-invite.ts';
 
 /** The most addresses in an invite: the same limit as in the address records that peers exchange. */
 const MAX_INVITE_ADDRESSES = 8;

@@ -4,7 +4,7 @@ import { expectText, optionsOf } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
 import { peerId } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
-import { MAX_NAME_BYTES } from '../marks/names.ts';
+import { MAX_NAME_BYTES } from '../marks/name-validation.ts';
 import { badList } from './core/labels.ts';
 import type { PalsEvent } from './core/types.ts';
 import type { InviteOptions, Invites } from './invites.ts';

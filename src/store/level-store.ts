@@ -17,9 +17,9 @@ import {
   readAgentState,
   readAgentValues,
   savedAgent,
-} from './agent-state.ts';
-import { batchesOf, damage, checkedValue, readDouble, readChecked, storeError } from './database/database.ts';
-import type { Database, Operation } from './database/database.ts';
+} from './agent-state-persistence.ts';
+import { batchesOf, damage, checkedValue, readDouble, readChecked, storeError } from './database/level-helpers.ts';
+import type { Database, Operation } from './database/level-helpers.ts';
 import {
   BUCKET_MS,
   hasChecksum,
@@ -33,15 +33,15 @@ import {
   VALUES_RANGES,
 } from './database/key-layout.ts';
 import type { OpenedDatabase } from './database/open-database.ts';
-import { Batch, notWritten } from './batch.ts';
-import type { Journal } from './journal/journal.ts';
+import { Batch, notWritten } from './commit-batch.ts';
+import type { Journal } from './journal/journal-interface.ts';
 import type { JournalRecord, JournalVisitor } from './journal/record.ts';
 import { CHECKPOINT_KEY, nameOf, RUMORS_KEY, WriteBehind } from './journal/write-behind.ts';
 import { Compaction } from './seen-log/compaction.ts';
 import type { CompactionState } from './seen-log/compaction.ts';
-import { DiskSpace } from './database/disk-space.ts';
+import { DiskSpace } from './database/disk-space-reclaimer.ts';
 import { SeenLog } from './seen-log/seen-log.ts';
-import { Sequence } from './seen-log/sequence.ts';
+import { Sequence } from './seen-log/batch-positions.ts';
 import type { Purger } from './purge/purger.ts';
 import { randomHashKey } from './seen/hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';

@@ -3,7 +3,7 @@
  * add your own, and test it with `transportCompliance` from `hearsay/testing`.
  */
 import { HearsayError } from '../base/errors.ts';
-import type { HolePunchOptions } from './rtc/description.ts';
+import type { HolePunchOptions } from './rtc/ice-dtls-parameters.ts';
 
 /** Longest message, in bytes: one Noise message, which travels as one message of the transport. */
 export const MAX_MESSAGE_BYTES = 65_535;

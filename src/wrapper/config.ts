@@ -4,7 +4,7 @@
  */
 import { expect } from '../base/errors.ts';
 import { MAX_HOPS } from '../base/limits.ts';
-import { isName } from '../marks/names.ts';
+import { isName } from '../marks/name-validation.ts';
 
 /**
  * A set of peers, for `hear` and `tell`. `mutuals`: peers you added who also added you. `targets`: all peers you added.

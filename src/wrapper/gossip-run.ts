@@ -16,9 +16,9 @@ import {
 } from '../marks/reserved-paths.ts';
 import { configChange, expectNoPass, fromSaved, toSaved } from './config.ts';
 import type { GossipConfig } from './config.ts';
-import { FORBIDDEN } from './core/audience.ts';
+import { FORBIDDEN } from './core/hear-tell-enforcement.ts';
 import { GossipCore } from './core/core.ts';
-import type { Input, NeighborChange, PalChange, PalsList } from './core/messages.ts';
+import type { Input, NeighborChange, PalChange, PalsList } from './core/inputs-and-effects.ts';
 import { REJECTED } from './core/rumor-policy.ts';
 import { COUNTED, hostEffect } from './effects/host-effects.ts';
 import { innerBowl } from './effects/inner-bowl.ts';
@@ -26,12 +26,12 @@ import { mapEffects } from './effects/map-effects.ts';
 import type { Transform } from './effects/map-effects.ts';
 import { isPublication, routeEffects, publication } from './effects/route-effects.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
-import type { Body, ShownData } from './rumor/body.ts';
-import { Intake } from './rumor/intake.ts';
-import type { ReceivedRumor } from './rumor/intake.ts';
+import type { Body, ShownData } from './rumor/decode-body.ts';
+import { Intake } from './rumor/rumor-validator.ts';
+import type { ReceivedRumor } from './rumor/rumor-validator.ts';
 import { GOSSIP_RUMOR } from '../marks/rumor-format.ts';
 import { Choices } from './saved/config-choices.ts';
-import { readHeld } from './saved/held-entries.ts';
+import { readHeld } from './saved/held-rumor-format.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
 import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/peeks.ts';
 import { readEntry, readQuarantine } from './saved/quarantine-entries.ts';
@@ -44,7 +44,7 @@ import {
   PASS_WIRES,
   QUARANTINE_KEYS,
   timerOf,
-} from './saved/wires.ts';
+} from './saved/reserved-wires-and-keys.ts';
 
 type Fact = Extract<Sign, { type: 'fact' }>;
 

@@ -36,7 +36,7 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that a message before a later one is still missing',
-    file: 'messages/log.ts',
+    file: 'messages/message-log.ts',
     code: 'else if (number > line.high + 1)',
     changed: 'else if (false)',
   },
@@ -54,13 +54,13 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that members are saved',
-    file: 'membership/group-members.ts',
+    file: 'membership/membership-writer.ts',
     code: '...this.#members.signed(false).values(), ...this.#members.signed(true).values()',
     changed: '',
   },
   {
     without: 'that secrets are saved',
-    file: 'membership/group-members.ts',
+    file: 'membership/membership-writer.ts',
     code: "save('secrets'",
     changed: "save(''",
   },
@@ -72,7 +72,7 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that only members get messages',
-    file: 'sync/neighbours.ts',
+    file: 'sync/neighbour-sync.ts',
     code: 'name === MEMBERSHIP_REPLICA || members.mayRead(peer)',
     changed: 'true',
     also: {

@@ -1,6 +1,6 @@
 /** Two hundred members, half of them away at any time. */
 import { expect, test } from '@jest/globals';
-import type { Entry } from '../../src/groups/messages/log.ts';
+import type { Entry } from '../../src/groups/messages/message-log.ts';
 import { TIMEOUT_MS } from '../../src/groups/sync/anti-entropy.ts';
 import type { SyncMessage } from '../../src/groups/sync/anti-entropy.ts';
 import { seededRandom } from '../../src/base/random.ts';

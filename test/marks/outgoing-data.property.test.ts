@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { checkToSend } from '../../src/marks/outgoing-data.ts';
+import { checkToSend } from '../../src/marks/strip-undeclared-fields.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
-import { validate } from '../../src/marks/schema.ts';
+import { validate } from '../../src/marks/schema-validation.ts';
 
 const SECRET = 'SECRET';
 

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { isMark } from '../../src/marks/names.ts';
+import { isMark } from '../../src/marks/name-validation.ts';
 import { encodeRumor, parsePassed, parseRumor, passedRumor } from '../../src/marks/rumor-format.ts';
 
 const MAX = 100;

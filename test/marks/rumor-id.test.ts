@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { isMark, isName } from '../../src/marks/names.ts';
+import { isMark, isName } from '../../src/marks/name-validation.ts';
 import { rumorId } from '../../src/marks/rumor-format.ts';
 
 const NONE = new Uint8Array(0);

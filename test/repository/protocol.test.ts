@@ -10,7 +10,7 @@ import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { GESTURE, HELLO, REDEEM } from '../../src/pals/messages.ts';
 import { SUBPROTOCOL } from '../../src/transport/ws/options.ts';
-import { FORBIDDEN } from '../../src/wrapper/core/audience.ts';
+import { FORBIDDEN } from '../../src/wrapper/core/hear-tell-enforcement.ts';
 import {
   declaration,
   find,
@@ -127,7 +127,7 @@ describe('reasons', () => {
   });
 
   test('every reason that ends a handshake is listed', () => {
-    const handshake = sources('src/transport/channel/handshake.ts', 'src/transport/channel/hello.ts');
+    const handshake = sources('src/transport/channel/handshake.ts', 'src/transport/channel/version-negotiation.ts');
     const reasons = [...stringsAssigned(handshake, 'reason'), ...stringsPassed(handshake, ['failed', 'refused'])];
     expect(reasons.length).toBeGreaterThan(7);
     expect(unnamed(reasons)).toEqual([]);

@@ -5,7 +5,7 @@ import { nodeLimits } from '../../src/base/limits.ts';
 import { encodePayload } from '../../src/marks/payload.ts';
 import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
-import { nameOf } from '../../src/network/peers/wire/topic-names.ts';
+import { nameOf } from '../../src/network/peers/wire/blinded-topic-names.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { Links } from '../../src/transport/links/links.ts';
 import type { Transport } from '../../src/transport/transport.ts';

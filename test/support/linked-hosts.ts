@@ -12,7 +12,7 @@ import { LinkChangeSource } from '../../src/network/peers/overlays/link-changes.
 import { decodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import { MessageRouter } from '../../src/network/peers/wire/router.ts';
-import { TopicNames } from '../../src/network/peers/wire/topic-names.ts';
+import { TopicNames } from '../../src/network/peers/wire/blinded-topic-names.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import type { Store } from '../../src/store/store.ts';

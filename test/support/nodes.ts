@@ -7,7 +7,7 @@ import type { HearsayNode, Identity, NodeOptions } from '../../src/index.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
 import { startNode } from '../../src/node/node.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
-import { MemoryNetwork } from '../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../src/transport/memory-transport.ts';
 import { ManualClock } from './clock.ts';
 
 const open: (readonly [HearsayNode, NodeOptions['clock']])[] = [];

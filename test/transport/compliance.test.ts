@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
 import { transportCompliance } from '../../src/tools/testing/index.ts';
 import type { TransportUnderTest } from '../../src/tools/testing/index.ts';
-import { MemoryNetwork } from '../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../src/transport/memory-transport.ts';
 import { rtcTransport } from '../../src/transport/rtc/rtc-transport.ts';
 import type { Connection, Listening, Transport } from '../../src/transport/transport.ts';
 import { wsTransport } from '../../src/transport/ws/ws.ts';

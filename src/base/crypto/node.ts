@@ -15,7 +15,7 @@ import crypto, {
 } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { assert } from '../errors.ts';
-import { keepNewest } from '../util/keep-newest.ts';
+import { keepNewest } from '../util/fifo-eviction.ts';
 import { MAX_UNPOOLED_BYTES, lend } from '../util/buffer-pool.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';

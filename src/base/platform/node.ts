@@ -7,7 +7,7 @@ import { HearsayError } from '../errors.ts';
 
 export { Buffer } from 'node:buffer';
 export { readSeed, writeSeed } from './seed-file.ts';
-export { openPort } from './port-mapping.ts';
+export { openPort } from './nat-pmp-client.ts';
 export { localHosts } from './network-interfaces.ts';
 export { onWake } from './wake-detector.ts';
 

@@ -2,7 +2,7 @@
  * Bounded counters for events that peers can cause in bulk, so that such events do not flood the diagnostic output.
  * Sans-I/O.
  */
-import { keepNewest } from './keep-newest.ts';
+import { keepNewest } from './fifo-eviction.ts';
 
 /**
  * The most counters in a tally. Past this number, the least recently incremented one is dropped (our choice: enough for

@@ -19,7 +19,7 @@ import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { after } from './timer.ts';
+import { after } from './timer-observable.ts';
 import { hasBytes } from '../lifecycle/pending-copies.ts';
 import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
 import { Closing } from './closing.ts';
@@ -29,16 +29,16 @@ import { MessageFiles } from '../attachments/message-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group.ts';
 import type { Companion, HandlePort } from './handle-port.ts';
-import { Heartbeats } from '../presence/heartbeats.ts';
+import { Heartbeats } from '../presence/presence-driver.ts';
 import { HistoryView } from '../history/history-view.ts';
 import { History } from '../history/history.ts';
-import { JoinStages } from './joining.ts';
+import { JoinStages } from './join-stages.ts';
 import type { MembershipCalls } from './membership-calls.ts';
 import { UpdateDispatcher } from './update-dispatcher.ts';
-import type { GroupUpdate } from '../core/updates.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
 import { PersonalStore } from '../history/personal-state.ts';
-import { protocolOf } from '../protocol.ts';
-import type { GroupProtocol } from '../protocol.ts';
+import { protocolOf } from '../protocol-versions.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
 import type { RoleCalls } from '../roles/role-calls.ts';
 import { Sending } from './sending.ts';
@@ -309,7 +309,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return hasMessages || this.#shell.apps.log.lines.size > 0 || Object.values(this.saved('')).some(hasBytes);
   }
 
-  // Opening and joining: see `joining.ts`.
+  // Opening and joining: see `join-stages.ts`.
 
   /** Applies the options with which the app opens the group, perhaps not for the first time. */
   use(options: Pick<GroupOptions<T>, 'schema' | 'latest' | 'files'>): void {

@@ -11,7 +11,7 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent } from '../group.ts';
 import type { Companion } from './handle-port.ts';
 import type { PersonalStore } from '../history/personal-state.ts';
-import type { GroupProtocol } from '../protocol.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
 /** Runs commands that may use only the named properties and methods of the group's core. */

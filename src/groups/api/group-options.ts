@@ -1,8 +1,8 @@
 /** Validates the options with which an app opens a group: its name, its schema, and its retention. */
 import { expectObject, nameInUse, optionsOf } from '../../base/argument-checks.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { isName, MAX_NAME_BYTES } from '../../marks/names.ts';
-import { isSchema } from '../../marks/schema.ts';
+import { isName, MAX_NAME_BYTES } from '../../marks/name-validation.ts';
+import { isSchema } from '../../marks/schema-validation.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { GroupOptions } from '../group.ts';
 

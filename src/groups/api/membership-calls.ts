@@ -8,12 +8,12 @@ import type { PeerId } from '../../base/ids.ts';
 import { CATCH_UP_MS } from '../membership/departures.ts';
 import type { Departures } from '../membership/departures.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import { INVITED } from '../sync/group-map.ts';
+import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
 import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
-import type { GroupProtocol } from '../protocol.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
 import type { ReportedState } from './reported-state.ts';
 

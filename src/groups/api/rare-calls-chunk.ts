@@ -5,6 +5,6 @@
 export { Departures } from '../membership/departures.ts';
 export { MembershipCalls } from './membership-calls.ts';
 export { RoleCalls } from '../roles/role-calls.ts';
-export { CHANGE_REFUSALS } from '../roles/role-changes.ts';
+export { CHANGE_REFUSALS } from '../roles/role-change-signer.ts';
 export { sendPendingCopies } from '../lifecycle/send-pending-copies.ts';
-export { dropPending, changeOutsideHistory } from '../history/changes-outside-history.ts';
+export { dropPending, changeOutsideHistory } from '../history/unlisted-message-edits.ts';

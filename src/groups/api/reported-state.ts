@@ -1,7 +1,7 @@
 /** The members and the state of anti-entropy, as the core last reported them to a group's handle. */
 import { BehaviorSubject } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
-import type { KnownPerson, SyncState } from '../core/updates.ts';
+import type { KnownPerson, SyncState } from '../core/group-update-types.ts';
 
 export class ReportedState {
   /** All current and former members. */

@@ -8,8 +8,8 @@
  */
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { variantOf } from '../../base/util/facade.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
-import { checkToSend } from '../../marks/outgoing-data.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
 import { compareOutputs } from '../../marks/compare-outputs.ts';
 import type { Group } from '../group.ts';
 

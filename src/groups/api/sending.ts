@@ -9,7 +9,7 @@ import type { MessageFiles } from '../attachments/message-files.ts';
 import type { SendOptions } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
 import type { HistoryView } from '../history/history-view.ts';
-import type { MessageChange, MessageFields } from '../messages/log.ts';
+import type { MessageChange, MessageFields } from '../messages/message-log.ts';
 import { notOursError } from './refusal-errors.ts';
 
 /** The part of a group's handle that sending needs. */

@@ -4,19 +4,19 @@ import { HearsayError } from '../../base/errors.ts';
 import { sizeOf } from '../files/attachment.ts';
 import { US } from '../files/storage/file-eviction.ts';
 import type { FileStore } from '../files/storage/file-store.ts';
-import { folderNameOf } from '../files/group-files.ts';
+import { folderNameOf } from '../files/lazy-group-files.ts';
 import { chunksIn, HashList } from '../files/source-reader.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SavedView } from '../../runtime/broadcast/saved-view.ts';
 import { Blocks } from '../messages/storage-blocks.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import { FileIndex } from './file-index.ts';
-import { MessageLog } from '../messages/log.ts';
+import { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { protocolOf } from '../protocol.ts';
+import { protocolOf } from '../protocol-versions.ts';
 import { APP_VALUES, ERASED_FILES, restore } from '../core/saved-group.ts';
 import { Keyring } from '../keys/group-crypto.ts';
-import { TakenBackFiles } from './taken-back-files.ts';
+import { TakenBackFiles } from './file-garbage-collector.ts';
 
 /** The most bytes of files in a backup, which is encrypted in one piece in RAM, also on a phone (our choice). */
 const MAX_BACKUP_BYTES: number = 64 * 2 ** 20;

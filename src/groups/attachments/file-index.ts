@@ -8,8 +8,8 @@ import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
 import { isFinal } from '../messages/change-index.ts';
 import { idOf } from '../history/history.ts';
-import type { Entry } from '../messages/log.ts';
-import type { KnownPerson } from '../core/updates.ts';
+import type { Entry } from '../messages/message-log.ts';
+import type { KnownPerson } from '../core/group-update-types.ts';
 
 /** One attachment in a message, or in an edit of it. */
 export interface FileUse {
@@ -19,7 +19,7 @@ export interface FileUse {
   readonly entry: Entry;
 }
 
-/** The most copies of one message that are recognised, as in `copies.ts`. */
+/** The most copies of one message that are recognised, as in `duplicate-messages.ts`. */
 const MAX_COPIES = 32;
 
 export class FileIndex {

@@ -1,6 +1,6 @@
 /** Translates a group's updates for its files, which treat app entries as messages. */
 import type { GroupShell } from '../core/group-shell.ts';
-import type { GroupUpdate } from '../core/updates.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
 
 /** Presents app entries as messages, so that their files spread and stay whether the app runs or not. */
 export function updatesForFiles(

@@ -3,7 +3,7 @@
  * another. It copies only files that this device sent: otherwise a member could fetch any file of the user's other
  * groups by its name.
  */
-import type { GroupFiles } from '../files/group-files.ts';
+import type { GroupFiles } from '../files/lazy-group-files.ts';
 
 export interface ForwardedPort {
   readonly files: Pick<GroupFiles, 'take'>;

@@ -6,10 +6,10 @@ import { filter } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { attachmentsIn, bringsFiles } from '../files/attachment.ts';
-import { GroupFiles, folderNameOf } from '../files/group-files.ts';
+import { GroupFiles, folderNameOf } from '../files/lazy-group-files.ts';
 import type { FilesContext } from '../files/file-types.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { FileIndex } from './file-index.ts';
 import { ForwardedFiles } from './forwarded-files.ts';
 import type { GroupCore } from '../core/group-core.ts';
@@ -19,11 +19,11 @@ import { FILE } from '../core/group-shell.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { keeperCode$ } from '../keepers/client/keeper-loader.ts';
 import type { KeeperFiles, KeeperFilesPort } from './keeper-files.ts';
-import type { Entry } from '../messages/log.ts';
-import type { GroupUpdate } from '../core/updates.ts';
-import type { GroupProtocol } from '../protocol.ts';
+import type { Entry } from '../messages/message-log.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import { ERASED_FILES } from '../core/saved-group.ts';
-import { TakenBackFiles } from './taken-back-files.ts';
+import { TakenBackFiles } from './file-garbage-collector.ts';
 
 /**
  * The name under which the files register in `companions`, the resources that must finish before a group closes. No

@@ -1,5 +1,5 @@
 /** The event that a group's core is running: its time, and the effects that the core's parts have collected so far. */
-import type { GroupUpdate } from './updates.ts';
+import type { GroupUpdate } from './group-update-types.ts';
 import type { EventOutcome } from './event-outcome.ts';
 
 export class CurrentEvent {

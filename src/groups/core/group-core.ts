@@ -4,25 +4,25 @@
  * is synchronous, and can be rebuilt from the saved values, so a failed event loses only its own changes.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { APP_HOLES } from '../messages/app-entries.ts';
-import type { AppEntries } from '../messages/app-entries.ts';
-import type { Broadcasts } from './broadcasts.ts';
+import { APP_HOLES } from '../messages/app-entry-manager.ts';
+import type { AppEntries } from '../messages/app-entry-manager.ts';
+import type { Broadcasts } from './broadcast-receiver.ts';
 import { CoreParts } from './core-parts.ts';
-import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
-import type { GroupMap } from '../sync/group-map.ts';
-import type { GroupMembers } from '../membership/group-members.ts';
-import { directReceipt } from '../messages/group-receipts.ts';
+import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
+import type { GroupMap } from '../sync/shared-map-wiring.ts';
+import type { GroupMembers } from '../membership/membership-writer.ts';
+import { directReceipt } from '../messages/receipt-messages.ts';
 import type { Retention } from '../messages/message-store.ts';
-import type { Entry, MessageLog, MessageFields } from '../messages/log.ts';
+import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/upgrade-notice.ts';
-import type { Neighbours } from '../sync/neighbours.ts';
-import type { GroupUpdate } from './updates.ts';
+import type { Neighbours } from '../sync/neighbour-sync.ts';
+import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';
-import { peopleIn } from '../membership/people.ts';
-import type { HeartbeatPlan } from '../presence/presence.ts';
-import type { GroupProtocol } from '../protocol.ts';
-import type { CoreRoles } from '../roles/core-roles.ts';
+import { peopleIn } from '../membership/devices-by-person.ts';
+import type { HeartbeatPlan } from '../presence/failure-detector.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
+import type { CoreRoles } from '../roles/role-enforcement.ts';
 import { APP_VALUES } from './saved-group.ts';
 import { SHARED } from '../sync/app-replicas.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
@@ -135,7 +135,7 @@ export class GroupCore {
     };
   }
 
-  // Neighbours and broadcasts: see `neighbours.ts` and `broadcasts.ts`.
+  // Neighbours and broadcasts: see `neighbour-sync.ts` and `broadcast-receiver.ts`.
 
   get isCaughtUp(): boolean {
     return this.#parts.neighbours.state.isCaughtUp;
@@ -209,7 +209,7 @@ export class GroupCore {
     this.#parts.author.restored();
   }
 
-  // Members: see `group-members.ts`.
+  // Members: see `membership-writer.ts`.
 
   isMember(peer: PeerId): boolean {
     return this.members.mayRead(peer);

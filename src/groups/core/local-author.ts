@@ -1,22 +1,22 @@
 /**
  * The part of a group's core that writes as this device: stored messages, ephemeral messages, heartbeats and receipts.
- * `group-members.ts` signs the membership statements.
+ * `membership-writer.ts` signs the membership statements.
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { CurrentEvent } from './current-event.ts';
-import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
-import type { GroupMembers } from '../membership/group-members.ts';
-import { sendReceipts } from '../messages/group-receipts.ts';
-import type { ReceiptsPort } from '../messages/group-receipts.ts';
+import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
+import type { GroupMembers } from '../membership/membership-writer.ts';
+import { sendReceipts } from '../messages/receipt-messages.ts';
+import type { ReceiptsPort } from '../messages/receipt-messages.ts';
 import type { MessageStore } from '../messages/message-store.ts';
-import type { Entry, MessageLog, MessageFields } from '../messages/log.ts';
+import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import type { EphemeralMessages } from '../presence/ephemeral-messages.ts';
 import { OwnSequence } from '../messages/own-sequence.ts';
-import type { Packets } from '../sync/packets.ts';
-import type { HeartbeatPlan } from '../presence/presence.ts';
-import type { GroupProtocol } from '../protocol.ts';
+import type { Packets } from '../sync/packet-batcher.ts';
+import type { HeartbeatPlan } from '../presence/failure-detector.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import { NEXT_NUMBER } from './saved-group.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { SharedData } from '../sync/app-replicas.ts';

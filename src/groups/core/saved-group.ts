@@ -5,7 +5,7 @@ import { isOfApp } from '../messages/app-log.ts';
 import type { ClosedBlock } from '../messages/app-log.ts';
 import { BLOCK, indexOf, messageKey, savedMessage } from '../messages/storage-blocks.ts';
 import type { Blocks } from '../messages/storage-blocks.ts';
-import type { Entry, MessageLog } from '../messages/log.ts';
+import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { SavedEntry } from '../messages/saved-entry.ts';
 import type { SavedRun } from '../messages/saved-entry.ts';

@@ -1,7 +1,7 @@
 /** Compares the user's devices in one group with those in the device group of `node.me`. */
 import { claimantOf } from '../membership/grants.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { GroupProtocol } from '../protocol.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 export interface DeviceDifferences {

@@ -9,7 +9,7 @@ import { PROTOCOL_V2 } from '../keys/credentials.ts';
 import { isPeerId, readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { isPersonName } from '../../marks/names.ts';
+import { isPersonName } from '../../marks/name-validation.ts';
 import { dataIn } from '../../marks/payload.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
@@ -33,7 +33,7 @@ export interface DeviceWelcome extends GroupCredentials {
   readonly person: PeerId;
   /** The user's name. */
   readonly name: string;
-  /** Blocks and configs, as in `blocks-and-configs.ts`. Release 9ff840f neither sends nor reads them. */
+  /** Blocks and configs, as in `trust-settings-sync.ts`. Release 9ff840f neither sends nor reads them. */
   readonly trust?: unknown;
 }
 

@@ -11,7 +11,7 @@ import type { Invites } from '../../pals/invites.ts';
 import { TOKEN_BYTES } from '../../pals/messages.ts';
 import { LINK_MS } from './me-agent.ts';
 import type { DeviceLinkAnswer, DeviceLinkRequest } from './me-agent.ts';
-import type { Me, Newcomer } from './me.ts';
+import type { Me, Newcomer } from './me-types.ts';
 
 export interface DeviceLinkServerPort {
   readonly clock: Clock;

@@ -18,10 +18,10 @@ import type { DeviceLinkClientPort } from './device-link-client.ts';
 import { lastBackupMs } from './backup/last-backup.ts';
 import { IS_RESTORED, OUR_GROUP } from './me-agent.ts';
 import type { MeCommand } from './me-agent.ts';
-import type { Device } from './me.ts';
+import type { Device } from './me-types.ts';
 import { MyDevices } from './my-devices.ts';
 import type { MyDevicesPort } from './my-devices.ts';
-import { MyTrust } from './blocks-and-configs.ts';
+import { MyTrust } from './trust-settings-sync.ts';
 
 const loadBackups = /* @__PURE__ */ lazily(() => import('./backup/backup.ts'));
 

@@ -3,7 +3,7 @@
  * the same commands, but only the user's may end a friendship, or overrule another device of the user.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 
 /**

@@ -21,7 +21,7 @@ export const LINK_MS: number = 60 * 60 * 1000;
 export const FRIEND = 'friend/';
 
 /**
- * The storage key prefixes of the registers that `blocks-and-configs.ts` replicates: `TRUST` covers both, and
+ * The storage key prefixes of the registers that `trust-settings-sync.ts` replicates: `TRUST` covers both, and
  * `APP_TRUST` only the app configs.
  */
 export const TRUST = 'trust/';

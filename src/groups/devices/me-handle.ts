@@ -16,12 +16,12 @@ import type { GroupsPort } from '../groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';
-import type { NodeEvent } from '../../network/peers/events.ts';
+import type { NodeEvent } from '../../network/peers/node-events.ts';
 import type { Backup } from './backup/backup.ts';
 import type { DevicePort, DeviceLinking, LinkingPort } from './device-linking.ts';
 import { FRIEND, ME, meAgent, OUR_GROUP } from './me-agent.ts';
 import type { DeviceLinkRequest, MeCommand } from './me-agent.ts';
-import type { Device, Me, SavedBackup, StillThere } from './me.ts';
+import type { Device, Me, SavedBackup, StillThere } from './me-types.ts';
 import type { MyDevices, MyDevicesPort } from './my-devices.ts';
 import type { KnownDevices } from './signed-device-lists.ts';
 

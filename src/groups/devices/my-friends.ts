@@ -2,7 +2,7 @@
 import type { Subscription } from 'rxjs';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';

@@ -3,7 +3,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { BackupGrants } from './backup/backup.ts';
-import type { SavedBackup, StillThere } from './me.ts';
+import type { SavedBackup, StillThere } from './me-types.ts';
 import type { MyGroups, OpenedGroup } from './my-groups.ts';
 import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';

@@ -2,7 +2,7 @@
  * Saves the user's name. The app gives a name at each start, and the name can change while the node runs. A changed
  * name stays until the app gives a different one than before.
  */
-import { isPersonName } from '../../marks/names.ts';
+import { isPersonName } from '../../marks/name-validation.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
 import type { Store } from '../../store/store.ts';
 

@@ -22,7 +22,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { giveBack } from '../../base/util/buffer-pool.ts';
 import { safeName, safeType, sizeOf } from './attachment.ts';
 import type { Attachment } from './attachment.ts';

@@ -3,8 +3,8 @@
  * Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
-import type { Entry } from '../messages/log.ts';
-import { timeOfTie } from '../messages/message-order.ts';
+import type { Entry } from '../messages/message-log.ts';
+import { timeOfTie } from '../messages/causal-order.ts';
 
 export class OlderMessages {
   /** Each author's messages, sorted by number, which is also their order in the group. */

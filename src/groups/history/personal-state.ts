@@ -11,7 +11,7 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Message } from '../group.ts';
 import { idOf } from './history.ts';
 import type { History } from './history.ts';
-import type { Entry } from '../messages/log.ts';
+import type { Entry } from '../messages/message-log.ts';
 import { MAX_RECEIPT_DEVICES, numbersOf } from '../messages/receipts.ts';
 import { isRecord } from '../sync/summaries.ts';
 

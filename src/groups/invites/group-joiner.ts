@@ -1,6 +1,6 @@
 /** The newcomer's side of `node.accept`: joins a group by an invite, and picks its local name. */
 import { HearsayError } from '../../base/errors.ts';
-import { isName } from '../../marks/names.ts';
+import { isName } from '../../marks/name-validation.ts';
 import { credentialsOf, idOfGroup, versionOf } from '../keys/credentials.ts';
 import type { GroupWelcome } from './group-registry-agent.ts';
 import type { Directory } from './group-registry.ts';

@@ -7,7 +7,7 @@ import { fact, forget, leave, poke, refuse, save, watch } from '../../base/agent
 import type { Agent, Bowl, Effect } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { isPersonName } from '../../marks/names.ts';
+import { isPersonName } from '../../marks/name-validation.ts';
 import { refusalOf } from '../../pals/invite-table.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/credentials.ts';

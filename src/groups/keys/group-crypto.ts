@@ -11,10 +11,10 @@ import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
 import { sealedBoxTagOf, secretDigitsOf, tagOf } from './credentials.ts';
-import type { KeeperStoreKeys } from '../keepers/client/store-state.ts';
+import type { KeeperStoreKeys } from '../keepers/client/remote-store-state.ts';
 import { storeKeysAt } from './keeper-store-keys.ts';
 
 /**

@@ -10,8 +10,8 @@ import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { personAt } from '../membership/membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from '../membership/membership-state.ts';
-import { CREATION } from '../membership/statements.ts';
-import type { NewSecret, Removal, SignedStatement } from '../membership/statements.ts';
+import { CREATION } from '../membership/statement-types.ts';
+import type { NewSecret, Removal, SignedStatement } from '../membership/statement-types.ts';
 
 /**
  * Bytes of a grant's id that `out` holds. This prefix is the grant's "tag". Forging a grant with the tag of another

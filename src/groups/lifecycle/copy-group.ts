@@ -2,12 +2,12 @@
 import { firstValueFrom } from 'rxjs';
 import { PENDING_COPY_PREFIX, pendingCopiesIn } from './pending-copies.ts';
 import { ChangeIndex, isFinal } from '../messages/change-index.ts';
-import { discardFiles } from '../attachments/discarded-files.ts';
+import { discardFiles } from '../attachments/merge-orphaned-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { idOf } from '../history/history.ts';
 import type { PendingMessage } from '../history/history.ts';
-import type { GroupUpdate } from '../core/updates.ts';
-import { protocolOf } from '../protocol.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
+import { protocolOf } from '../protocol-versions.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
 /**

@@ -6,13 +6,13 @@ import { filter, firstValueFrom, merge, ReplaySubject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { after } from '../api/timer.ts';
+import { after } from '../api/timer-observable.ts';
 import { idOfGroup } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { Directory } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { goodbyeDelivered$, stayOut } from './goodbye-delivery.ts';
-import { TICK_MS } from '../presence/presence.ts';
+import { TICK_MS } from '../presence/failure-detector.ts';
 
 export interface PendingLeavesPort {
   readonly our: PeerId;

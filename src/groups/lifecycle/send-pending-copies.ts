@@ -3,10 +3,10 @@ import type { PeerId } from '../../base/ids.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { pendingCopiesIn } from './pending-copies.ts';
 import { isFinal } from '../messages/change-index.ts';
-import { discardFiles } from '../attachments/discarded-files.ts';
+import { discardFiles } from '../attachments/merge-orphaned-files.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Entry } from '../messages/log.ts';
+import type { Entry } from '../messages/message-log.ts';
 import { isSame } from '../sync/summaries.ts';
 
 /** The most messages to sign in one event of the group's core (our choice: they take a hundredth of a second). */

@@ -6,9 +6,9 @@
 import { filter, firstValueFrom, ignoreElements } from 'rxjs';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Entry } from '../messages/log.ts';
-import type { GroupUpdate } from '../core/updates.ts';
-import { protocolOf } from '../protocol.ts';
+import type { Entry } from '../messages/message-log.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
+import { protocolOf } from '../protocol-versions.ts';
 import { APP_VALUES } from '../core/saved-group.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** The message that tells nodes of an earlier release that their group was upgraded to a newer protocol version. */
-import type { Entry, MessageFields } from '../messages/log.ts';
+import type { Entry, MessageFields } from '../messages/message-log.ts';
 import { bodyOf } from '../keys/group-crypto.ts';
 
 /** In a group of protocol v1, a message with this text upgrades it to v2. In any other, it is ordinary text. */

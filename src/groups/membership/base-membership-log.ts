@@ -4,11 +4,11 @@
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Grant } from './grants.ts';
 import type { Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './base-roster.ts';
-import type { Statement } from './statements.ts';
+import type { Statement } from './statement-types.ts';
 
 /**
  * The most ids of received and dropped statements that a membership log remembers, so that anti-entropy does not

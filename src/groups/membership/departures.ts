@@ -15,7 +15,7 @@ import type { HandlePort } from '../api/handle-port.ts';
 import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
 import type { PastMembership } from './membership-log.ts';
 import { refusalOf } from '../api/refusal-errors.ts';
-import { RoleChanges } from '../roles/role-changes.ts';
+import { RoleChanges } from '../roles/role-change-signer.ts';
 
 /** The methods and fields of a group's handle that removing people and leaving need. */
 export interface DeparturesHost {

@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { Grant } from './grants.ts';
-import type { InvitePolicy } from './statements.ts';
+import type { InvitePolicy } from './statement-types.ts';
 
 /** The identity of this device's user. */
 export interface OwnProfile {

@@ -1,6 +1,6 @@
 /** The result of evaluating a membership log, in the form that group protocol v2 and v3 share. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Removal, SignedStatement } from './statements.ts';
+import type { Removal, SignedStatement } from './statement-types.ts';
 
 /** A grant that counts: the admission of a device by one `add`. A device that was admitted twice has two. */
 export interface EvaluatedGrant {

@@ -1,5 +1,5 @@
 /** An index of edits and take-backs, which decides the current version of each message. Sans-I/O. */
-import type { Entry } from './log.ts';
+import type { Entry } from './message-log.ts';
 
 export class ChangeIndex {
   /** Edits and take-backs, by the id of the message that they change. */

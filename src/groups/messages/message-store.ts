@@ -4,17 +4,17 @@
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { AppEntries } from './app-entries.ts';
+import { AppEntries } from './app-entry-manager.ts';
 import { isOfApp } from './app-log.ts';
 import { Blocks } from './storage-blocks.ts';
 import type { Eraser } from './erasure/eraser.ts';
-import { brokenKey } from './forks.ts';
-import { floorKey } from './log.ts';
-import type { Entry, MessageLog } from './log.ts';
+import { brokenKey } from './fork-repair.ts';
+import { floorKey } from './message-log.ts';
+import type { Entry, MessageLog } from './message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
-import type { GroupProtocol } from '../protocol.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import { Tombstones, TOMBSTONES } from './tombstones.ts';
 import type { TombstonesPort } from './tombstones.ts';
 import type { VoidQuota } from '../roles/void-quota.ts';

@@ -1,6 +1,6 @@
 /** Chooses the sequence number and the Lamport timestamp of this device's next message. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Entry, MessageLog } from './log.ts';
+import type { Entry, MessageLog } from './message-log.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
 /**

@@ -8,7 +8,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { RECEIPT_MS } from '../../runtime/broadcast/flooder.ts';
 import type { Broadcast } from '../../runtime/broadcast/broadcast.ts';
-import type { GroupUpdate } from '../core/updates.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
 
 /**
  * Authors whose messages come within this time, in ms, share one broadcast receipt, the ephemeral message `got` (our
@@ -22,7 +22,7 @@ export interface ReceiptSenderPort {
   topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
   /**
    * The unsigned receipt for an author, or `undefined` if the author needs a signed one, or gets none. See
-   * `directReceipt` in `group-receipts.ts`.
+   * `directReceipt` in `receipt-messages.ts`.
    */
   lineFor(author: PeerId): readonly number[] | undefined;
   /** Has the core send its receipts to these authors. */

@@ -1,6 +1,6 @@
 /** Log entries that are decoded from the saved values on first use. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Entry } from './log.ts';
+import type { Entry } from './message-log.ts';
 
 /** Messages of one author under one saved key: a block, or a single message. */
 export interface SavedRun {

@@ -4,8 +4,8 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
-import type { Entry } from './log.ts';
-import { idsOf, wantedBy } from '../sync/replicas.ts';
+import type { Entry } from './message-log.ts';
+import { idsOf, wantedBy } from '../sync/built-in-replicas.ts';
 import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';
 import type { SetReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';

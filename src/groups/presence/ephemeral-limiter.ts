@@ -2,7 +2,7 @@
  * Rate limiting and replay protection for ephemeral messages: a token bucket and a window of numbers for each device.
  * docs/protocol/ephemeral.md has the rules. Sans-I/O.
  */
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 
 /** The most ephemeral messages that one device may send in a burst, and then in each second (our choice). */

@@ -6,11 +6,11 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
-import type { MessageLog } from '../messages/log.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { fieldsOf } from './presence.ts';
-import type { HeartbeatPlan } from './presence.ts';
+import { fieldsOf } from './failure-detector.ts';
+import type { HeartbeatPlan } from './failure-detector.ts';
 import { PART_BYTES } from '../sync/summaries.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';

@@ -2,8 +2,8 @@
 import { BehaviorSubject } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
 import type { Person } from '../group.ts';
-import type { KnownPerson } from '../core/updates.ts';
-import type { Presence } from './presence.ts';
+import type { KnownPerson } from '../core/group-update-types.ts';
+import type { Presence } from './failure-detector.ts';
 
 export interface PresenceSnapshot {
   readonly our: PeerId;

@@ -2,8 +2,8 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { Proposal } from '../group.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { peopleIn } from '../membership/people.ts';
-import { memoizedPerState } from './memoized-per-state.ts';
+import { peopleIn } from '../membership/devices-by-person.ts';
+import { memoizedPerState } from './memoize-by-membership.ts';
 
 /** A succession that this device could follow. */
 export interface OpenProposal extends Proposal {

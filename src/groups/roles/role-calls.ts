@@ -4,8 +4,8 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Group, GroupEvent, Inviters } from '../group.ts';
-import type { CoreRoles } from './core-roles.ts';
-import { RoleChanges } from './role-changes.ts';
+import type { CoreRoles } from './role-enforcement.ts';
+import { RoleChanges } from './role-change-signer.ts';
 
 /** The methods and fields of a group's handle that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {

@@ -5,9 +5,9 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
-import type { Entry, MessageLog } from '../messages/log.ts';
+import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { GroupUpdate } from '../core/updates.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
 import { voidRangesOf } from './void-ranges.ts';
 import type { VoidRanges } from './void-ranges.ts';
 

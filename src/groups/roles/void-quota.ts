@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
-import type { Entry, MessageLog } from '../messages/log.ts';
+import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../messages/tombstones.ts';
 import { groupBy } from '../membership/v3/grant-tree.ts';

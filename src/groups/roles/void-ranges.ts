@@ -4,9 +4,9 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
-import type { Entry } from '../messages/log.ts';
+import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
-import { memoizedPerState } from './memoized-per-state.ts';
+import { memoizedPerState } from './memoize-by-membership.ts';
 
 /** An immutable snapshot of each device's void ranges. */
 export class VoidRanges {

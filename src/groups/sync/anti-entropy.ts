@@ -83,7 +83,7 @@ type AnyReplica = Replica | SetReplica | VersionedReplica | AskedReplica;
 export type SyncMessage =
   /**
    * To a new neighbour: the hash of all summaries, the user's status, and hashes of the neighbour's own messages, by
-   * which it detects a fork (`forks.ts`).
+   * which it detects a fork (`fork-repair.ts`).
    */
   | { readonly type: 'hello'; readonly hash: string; readonly status: unknown; readonly tips?: unknown }
   /**

@@ -1,7 +1,7 @@
 /** The part of a group's core that offers the app's replicas, such as Yjs documents, to neighbours and keepers. */
 import type { CurrentEvent } from '../core/current-event.ts';
-import type { GroupKeepers } from '../keepers/client/group-keepers.ts';
-import type { GroupMembers } from '../membership/group-members.ts';
+import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
+import type { GroupMembers } from '../membership/membership-writer.ts';
 import type { Replica, AntiEntropy } from './anti-entropy.ts';
 
 /** The prefix that keeps the names of the app's replicas apart from those of the group's built-in ones. */

@@ -3,7 +3,7 @@
  * into parts that fit a message. Sans-I/O.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { utf8Length } from '../../marks/names.ts';
+import { utf8Length } from '../../marks/name-validation.ts';
 
 /** The most bytes of a delta or a summary that one message carries: with its framing it fits a payload of 64 KiB. */
 export const PART_BYTES: number = 48 * 1024;

@@ -1,10 +1,10 @@
 /**
- * Persists one Yjs document as a hash-linked log of updates (src/groups/keepers/client/chain.ts), and compacts the log
- * into a snapshot.
+ * Persists one Yjs document as a hash-linked log of updates (src/groups/keepers/client/chain-format.ts), and compacts
+ * the log into a snapshot.
  */
 import type { HearsayError } from '../../base/errors.ts';
-import { readChain, readItem, writeItem } from '../../groups/keepers/client/chain.ts';
-import type { ChainItem } from '../../groups/keepers/client/chain.ts';
+import { readChain, readItem, writeItem } from '../../groups/keepers/client/chain-format.ts';
+import type { ChainItem } from '../../groups/keepers/client/chain-format.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
 

@@ -6,7 +6,7 @@ import { implementationOf } from '../../base/util/facade.ts';
 import { documentGroupOf } from '../../groups/api/group-internals.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Group } from '../../groups/group.ts';
-import { Cursors } from './cursors.ts';
+import { Cursors } from './awareness-sync.ts';
 import { SharedDocument } from './shared-document.ts';
 import { awarenessOf } from './provider-awareness.ts';
 import { OfflineDraft } from './offline-draft.ts';

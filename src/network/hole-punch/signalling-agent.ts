@@ -7,8 +7,8 @@ import { poke, refuse } from '../../base/agent.ts';
 import type { Agent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseIp } from '../../transport/address/ip.ts';
-import { isMdnsName, MAX_CANDIDATES } from '../../transport/rtc/description.ts';
-import type { EndpointDescription } from '../../transport/rtc/description.ts';
+import { isMdnsName, MAX_CANDIDATES } from '../../transport/rtc/ice-dtls-parameters.ts';
+import type { EndpointDescription } from '../../transport/rtc/ice-dtls-parameters.ts';
 
 /** The agent's name, the same on every node. */
 export const SIGNALLING_AGENT = 'direct';

@@ -7,11 +7,11 @@
  *
  * Sans-I/O.
  */
-import { ofLargestOwner } from '../../base/util/largest-owner.ts';
+import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
-import type { Announcement } from './announcement.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import type { Announcement } from './dns-sd-record.ts';
 
 /** How long an instance name, port and salt are used before they rotate. */
 export const ROTATE_MS: number = 15 * 60_000;

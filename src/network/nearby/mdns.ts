@@ -5,8 +5,8 @@
 import type multicastDns from 'multicast-dns';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { SERVICE } from './announcement.ts';
-import type { Service } from './announcement.ts';
+import { SERVICE } from './dns-sd-record.ts';
+import type { Service } from './dns-sd-record.ts';
 
 /** The TTL of announced records, in seconds. */
 const TTL_S = 120;

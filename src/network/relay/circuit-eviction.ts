@@ -1,5 +1,5 @@
 /** The relay's eviction policy for circuits, which applies when all slots are taken. Sans-I/O. */
-import { maxBy } from '../../base/util/largest-owner.ts';
+import { maxBy } from '../../base/util/fair-eviction.ts';
 
 /**
  * Chooses the circuit to evict for a caller from `hostPrefix`: the newest of the address range with the most circuits,

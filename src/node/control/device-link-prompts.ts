@@ -3,7 +3,7 @@
  * `node.me.link` goes to the terminal, and the answer is matched by the code that both devices show.
  */
 import { filter, firstValueFrom, Observable, Subject, takeUntil } from 'rxjs';
-import type { Me, Newcomer } from '../../groups/devices/me.ts';
+import type { Me, Newcomer } from '../../groups/devices/me-types.ts';
 
 /**
  * The replies to a `link` request: first the invite link for a new device, then each device that asks to be admitted

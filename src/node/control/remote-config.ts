@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
 import type { Peers } from '../../network/peers/peers.ts';
-import { CONFIG_PATH } from '../topics/admin-config.ts';
+import { CONFIG_PATH } from '../topics/admin-config-read.ts';
 
 /** How long to wait for the remote config. It equals the default of `limits.pokeTimeoutMs`. */
 const ANSWER_TIMEOUT_MS = 30_000;

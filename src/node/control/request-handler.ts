@@ -23,7 +23,7 @@ import type { ControlPort, PalOutlook } from './control-port.ts';
 import { controlRequest, toControlError } from './protocol.ts';
 import type { ConfigTarget, ControlReply, ControlRequest } from './protocol.ts';
 import { remoteConfig } from './remote-config.ts';
-import { changeGroup, enter, isHere, updatesOf, sendFile } from './chat-group.ts';
+import { changeGroup, enter, isHere, updatesOf, sendFile } from './chat-group-access.ts';
 
 export interface NodeStatus {
   readonly id: PeerId;

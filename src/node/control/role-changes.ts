@@ -3,7 +3,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { shownGroupOf } from '../../groups/api/group-internals.ts';
 import type { Group, Inviters } from '../../groups/group.ts';
 import { peerId } from '../../base/ids.ts';
-import { orAway } from './removal.ts';
+import { orAway } from './remove-member.ts';
 
 export type RoleChange =
   /** Sets a person's role. With `now: false`, making somebody a reader fails while members are offline. */

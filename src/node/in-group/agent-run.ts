@@ -6,10 +6,10 @@
 import { refuse, save } from '../../base/agent.ts';
 import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../base/agent.ts';
 import type { Path, Sign, Wire } from '../../base/agent.ts';
-import type { Entry } from '../../groups/messages/log.ts';
+import type { Entry } from '../../groups/messages/message-log.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { RuledMark } from '../../marks/define-marks.ts';
-import { GOSSIP_REVOKED } from '../../marks/names.ts';
+import { GOSSIP_REVOKED } from '../../marks/name-validation.ts';
 import {
   GOSSIP_CONFIG_MARK,
   GOSSIP_PUBLISH_MARK,
@@ -19,7 +19,7 @@ import {
 } from '../../marks/reserved-paths.ts';
 import { copyData, dataIn, encodePayload } from '../../marks/payload.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
-import { validate } from '../../marks/schema.ts';
+import { validate } from '../../marks/schema-validation.ts';
 import { innerBowl } from '../../wrapper/effects/inner-bowl.ts';
 import { mapEffects } from '../../wrapper/effects/map-effects.ts';
 import type { Transform } from '../../wrapper/effects/map-effects.ts';
@@ -29,8 +29,8 @@ import { noConfig } from './app-channel.ts';
 import type { AppChannel, GroupRun, LoggedMessage, Task } from './app-channel.ts';
 import { HandledMessages } from './handled-messages.ts';
 import type { MessageName } from './handled-messages.ts';
-import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf } from './message.ts';
-import type { AppMessage } from './message.ts';
+import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf } from './app-message-codec.ts';
+import type { AppMessage } from './app-message-codec.ts';
 import { TransactionalOutbox } from './outbox.ts';
 
 /**

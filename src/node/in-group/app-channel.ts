@@ -5,15 +5,15 @@ import type { AppLog } from '../../groups/messages/app-log.ts';
 import { pendingCopiesIn } from '../../groups/lifecycle/pending-copies.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupShell } from '../../groups/core/group-shell.ts';
-import type { Entry } from '../../groups/messages/log.ts';
-import { protocolOf } from '../../groups/protocol.ts';
+import type { Entry } from '../../groups/messages/message-log.ts';
+import { protocolOf } from '../../groups/protocol-versions.ts';
 import { refusalOf } from '../../groups/api/refusal-errors.ts';
 import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
-import type { WrappedRun } from '../../wrapper/audiences.ts';
-import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './message.ts';
-import type { AppMessage } from './message.ts';
+import type { WrappedRun } from '../../wrapper/run-in-group-hook.ts';
+import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './app-message-codec.ts';
+import type { AppMessage } from './app-message-codec.ts';
 import { ownerOf } from './device-owners.ts';
 
 /** A message with its proven author. */

@@ -1,13 +1,13 @@
 /** Hosts a wrapped app in a group: turns the group's notifications into events of the app's agent. I/O adapter. */
 import type { Agent, Bowl, Effects } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
-import type { GroupUpdate } from '../../groups/core/updates.ts';
+import type { GroupUpdate } from '../../groups/core/group-update-types.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { ruleOf } from '../../marks/define-marks.ts';
-import { audiences } from '../../wrapper/audiences.ts';
-import type { Wrapped } from '../../wrapper/audiences.ts';
-import { claim } from '../../wrapper/object/owners.ts';
+import { audiences } from '../../wrapper/run-in-group-hook.ts';
+import type { Wrapped } from '../../wrapper/run-in-group-hook.ts';
+import { claim } from '../../wrapper/object/object-ownership.ts';
 import { AgentRun } from './agent-run.ts';
 import { AppChannel, notInGroups, TASK_WIRE } from './app-channel.ts';
 import type { GroupRun, Receipt, Task } from './app-channel.ts';

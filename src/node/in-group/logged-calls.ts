@@ -4,14 +4,14 @@
  */
 import { save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
-import type { Entry } from '../../groups/messages/log.ts';
+import type { Entry } from '../../groups/messages/message-log.ts';
 import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { byOrder } from '../../wrapper/object/call.ts';
+import { byOrder } from '../../wrapper/object/call-codec.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
 import type { ReplicaLog, OrderedCall } from '../../wrapper/object/replica.ts';
 import type { AppChannel, LoggedMessage } from './app-channel.ts';
-import { nameOf } from './message.ts';
+import { nameOf } from './app-message-codec.ts';
 
 const SNAPSHOT = '/~/group/snapshot';
 

@@ -1,10 +1,10 @@
 /** One run of a wrapped object in a group. One event applies a call locally and appends it to the group's log. */
 import { refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Effects, MarkedData } from '../../base/agent.ts';
-import type { Entry } from '../../groups/messages/log.ts';
+import type { Entry } from '../../groups/messages/message-log.ts';
 import { GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import { copyData, dataIn } from '../../marks/payload.ts';
-import { checked } from '../../wrapper/object/call.ts';
+import { checked } from '../../wrapper/object/call-codec.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { failure, ObjectReplica } from '../../wrapper/object/replica.ts';
 import { andThen, attempt, inSequence } from '../../wrapper/object/maybe-promise.ts';
@@ -13,7 +13,7 @@ import { noConfig } from './app-channel.ts';
 import type { AppChannel, GroupRun, Task } from './app-channel.ts';
 import { LoggedCalls } from './logged-calls.ts';
 import type { GroupCall } from './logged-calls.ts';
-import { newSession, payloadOf } from './message.ts';
+import { newSession, payloadOf } from './app-message-codec.ts';
 
 type Result = MaybePromise<readonly Effect[]>;
 

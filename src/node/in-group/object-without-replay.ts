@@ -5,7 +5,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn } from '../../marks/payload.ts';
 import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
-import { checked } from '../../wrapper/object/call.ts';
+import { checked } from '../../wrapper/object/call-codec.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { failure } from '../../wrapper/object/replica.ts';
 import { andThen, attempt } from '../../wrapper/object/maybe-promise.ts';
@@ -13,7 +13,7 @@ import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
 import { AgentRun } from './agent-run.ts';
 import type { RuleOf } from './agent-run.ts';
 import type { AppChannel } from './app-channel.ts';
-import { payloadOf } from './message.ts';
+import { payloadOf } from './app-message-codec.ts';
 
 export function unloggedRun(target: CheckedObject, code: StaticSettings, channel: AppChannel, bowl: Bowl): AgentRun {
   const { schemas, methods } = target;

@@ -6,8 +6,8 @@ import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import { TASK_WIRE } from './app-channel.ts';
 import type { AppChannel, LoggedMessage, Task } from './app-channel.ts';
-import { ENTRY_OVERHEAD_BYTES, nameOf } from './message.ts';
-import type { AppMessage } from './message.ts';
+import { ENTRY_OVERHEAD_BYTES, nameOf } from './app-message-codec.ts';
+import type { AppMessage } from './app-message-codec.ts';
 
 /** The key prefix of the saved values that hold unsent messages. The session and the number of a message follow. */
 const OUTBOX = '/~/group/outbox/';

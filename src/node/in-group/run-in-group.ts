@@ -10,7 +10,7 @@ import { closedError, refusalOf } from '../../groups/api/refusal-errors.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { isName } from '../../marks/names.ts';
+import { isName } from '../../marks/name-validation.ts';
 import type { Random } from '../../base/random.ts';
 import { MAX_START_EVENTS } from '../app.ts';
 import type { App, RunningApp } from '../app.ts';
@@ -19,7 +19,7 @@ import { notInGroups } from './app-channel.ts';
 import { facadeInGroup } from './facade.ts';
 import { GroupHost } from './group-host.ts';
 import { LogStatus } from './log-status.ts';
-import { newSession } from './message.ts';
+import { newSession } from './app-message-codec.ts';
 
 export interface InGroupPort {
   readonly our: PeerId;

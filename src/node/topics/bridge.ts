@@ -10,7 +10,7 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { TopicMessage } from './message.ts';
 import type { TopicBacklog } from './shared-topic.ts';
-import type { Published, Topic } from './topic.ts';
+import type { Published, Topic } from './topic-types.ts';
 import { TopicHandle } from './topic-handle.ts';
 
 /** Options of {@link bridge}. */

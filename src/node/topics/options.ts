@@ -2,9 +2,9 @@
 import { expect } from '../../base/errors.ts';
 import { MAX_HOPS } from '../../base/limits.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { isName, MAX_NAME_BYTES } from '../../marks/names.ts';
+import { isName, MAX_NAME_BYTES } from '../../marks/name-validation.ts';
 import { formatAddress, readAddress } from '../../transport/address/address.ts';
-import type { JoinOptions } from './topic.ts';
+import type { JoinOptions } from './topic-types.ts';
 
 /** The options with their defaults, and all addresses as URLs. */
 export type CheckedJoin = Required<JoinOptions>;

@@ -5,10 +5,10 @@ import type { Agent, MarkedData, Publication } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { Inbox } from './inbox.ts';
+import { Inbox } from './reader-fan-out.ts';
 import { idOf } from './message.ts';
 import type { TopicMessage } from './message.ts';
-import type { Published, TopicEvent } from './topic.ts';
+import type { Published, TopicEvent } from './topic-types.ts';
 import { HOLD, KNOWN, MESSAGES, SAY, topicAgent } from './topic-agent.ts';
 import type { PublishRequest } from './topic-agent.ts';
 

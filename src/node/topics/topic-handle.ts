@@ -11,7 +11,7 @@ import type { CheckedJoin } from './options.ts';
 import { TopicReader } from './reader.ts';
 import type { TopicSubscription } from './reader.ts';
 import type { TopicBacklog, SharedEvent, SharedTopic } from './shared-topic.ts';
-import type { Published, Topic, TopicEvent } from './topic.ts';
+import type { Published, Topic, TopicEvent } from './topic-types.ts';
 
 export class TopicHandle implements Topic {
   readonly name: string;

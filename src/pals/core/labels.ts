@@ -1,5 +1,5 @@
 /** Lists: labels by which the user groups friends, such as `work`. They never leave the node. Sans-I/O. */
-import { isName } from '../../marks/names.ts';
+import { isName } from '../../marks/name-validation.ts';
 
 /** The most labels for one pal (our choice). */
 export const MAX_LISTS_PER_PAL = 64;

@@ -1,6 +1,6 @@
 /** The table of the friend graph: one record for each peer, with queries and dirty tracking. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import { hasAddedUs, oldestEvictable, STRANGER } from './pal-record.ts';
+import { hasAddedUs, oldestEvictable, STRANGER } from './pal-record-predicates.ts';
 import type { PalRecord } from './types.ts';
 
 /** A read-only view of the friend graph. All arrays are sorted. */

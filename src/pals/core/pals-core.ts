@@ -7,9 +7,9 @@
  */
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { HelloTracker } from './hello-tracker.ts';
+import { HelloTracker } from './friendship-sync-tracker.ts';
 import { badList, MAX_LISTS_PER_PAL, mergeLists } from './labels.ts';
-import { isGivenUp, hasAddedUs } from './pal-record.ts';
+import { isGivenUp, hasAddedUs } from './pal-record-predicates.ts';
 import { compare, isCredible, nextSeq, retryDelayMs } from './gestures.ts';
 import type { Gesture, GestureRefusal, Hello, SentGesture } from './gestures.ts';
 import { PalTable } from './pal-table.ts';

@@ -20,7 +20,7 @@ import type { PeerMetrics } from '../../base/metrics.ts';
 import type { RemoteSubscriber, RemoteAgents, RemoteWatch } from './remote-agents.ts';
 import { Flooder } from './flooder.ts';
 import type { ReceivedRecord } from './flooder.ts';
-import { VerifyQueue } from './verify-queue.ts';
+import { VerifyQueue } from './signature-preverify-queue.ts';
 
 export interface BroadcastPort {
   readonly our: PeerId;

@@ -25,7 +25,7 @@ import {
 } from '../exchange/wire.ts';
 import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { PeerMetrics } from '../../base/metrics.ts';
 import { Slab } from '../../base/util/slab.ts';
 import {

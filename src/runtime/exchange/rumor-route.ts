@@ -3,7 +3,7 @@ import type { PeerExplanation, WhyNot } from '../../base/delivery-explanation.ts
 import type { PeerId } from '../../base/ids.ts';
 import type { PeerMetrics } from '../../base/metrics.ts';
 import type { Peer } from './peer.ts';
-import type { TopicPeers } from './peers.ts';
+import type { TopicPeers } from './topic-peers.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 

@@ -2,7 +2,7 @@
  * The sending half of the exchange: sends rumors and offers to subscribers within their flow-control windows, serves
  * their Wants, and processes their Acks. Sans-I/O.
  */
-import type { RumorLog } from './log.ts';
+import type { RumorLog } from './rumor-log.ts';
 import { MAX_IN_FLIGHT } from './peer.ts';
 import type { Peer } from './peer.ts';
 import { Hold } from './rumor-table.ts';

@@ -7,9 +7,9 @@
  * refuses. Once two peers send several of the same refused rumors, this node's app is assumed to be outdated until it
  * restarts. From then on, only a peer that is missing the rumors which several others send is judged. Sans-I/O.
  */
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Peer } from './peer.ts';
-import type { TopicPeers } from './peers.ts';
+import type { TopicPeers } from './topic-peers.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 

@@ -12,9 +12,9 @@ import type { AgentRumors } from './rumors/agent-rumors.ts';
 import { CrashLoopGuard } from './rumors/crash-loop-guard.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import type { Access } from './subscriptions/access.ts';
-import { Listeners } from './subscriptions/listeners.ts';
-import { Subscriptions } from './subscriptions/subscriber.ts';
-import type { Subscriber } from './subscriptions/subscriber.ts';
+import { Listeners } from './subscriptions/rumor-subscriber-tracker.ts';
+import { Subscriptions } from './subscriptions/incoming-subscriptions.ts';
+import type { Subscriber } from './subscriptions/incoming-subscriptions.ts';
 import { Watches } from './subscriptions/watches.ts';
 import type { TurnTaker } from './turn-scheduler.ts';
 

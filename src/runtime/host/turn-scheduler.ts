@@ -3,7 +3,7 @@
  * events, then all their changes are written together, and then rumors are sent. I/O adapter.
  */
 import type { Store } from '../../store/store.ts';
-import { takeTurn } from '../../base/util/turn-end.ts';
+import { takeTurn } from '../../base/util/turn-end-flush.ts';
 
 /** A participant in a turn: an agent, or a broadcast, which only sends. */
 export interface TurnTaker {

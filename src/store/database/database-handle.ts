@@ -1,6 +1,6 @@
 /** The handle of an open database, which hides whether it is LevelDB, IndexedDB or one that the caller opened. */
-import type { Journal } from '../journal/journal.ts';
-import type { Database } from './database.ts';
+import type { Journal } from '../journal/journal-interface.ts';
+import type { Database } from './level-helpers.ts';
 
 /**
  * Makes a failed database writable again, or rejects with the reason. A browser may close its database at any time, and

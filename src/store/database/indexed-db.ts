@@ -6,8 +6,8 @@ import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
 import { IndexedDbLevel } from '../../base/platform/indexed-db-level.ts';
 import { JournalLevel } from '../journal/journal-in-database.ts';
-import { rootCause, VIEW } from './database.ts';
-import type { Database } from './database.ts';
+import { rootCause, VIEW } from './level-helpers.ts';
+import type { Database } from './level-helpers.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { lockForTab } from './tab-lock.ts';
 

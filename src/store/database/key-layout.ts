@@ -6,7 +6,7 @@
  *     h incarnation                      16 random bytes, see `Store.incarnation`
  *     h bringers                         a secret of 8 bytes, see seen/source-tags.ts and journal/record.ts
  *     m <key>                            a node-wide value
- *     a <length> <agent> ran             the agent's number, see agent-state.ts
+ *     a <length> <agent> ran             the agent's number, see agent-state-persistence.ts
  *     a <length> <agent> saved <key>     a saved value
  *     a <length> <agent> timer <wire>    a timer, ms since 1970 as a double
  *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double

@@ -8,14 +8,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { makeDirectory } from '../../base/util/mkdir.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { JournalFile } from '../journal/journal-file.ts';
-import { damage, DATABASE_FOLDER, rootCause, storeError } from './database.ts';
-import type { Database } from './database.ts';
+import { damage, DATABASE_FOLDER, rootCause, storeError } from './level-helpers.ts';
+import type { Database } from './level-helpers.ts';
 import { holdFolder, withLock } from './folder-lock.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { loadLevel } from './load-level.ts';
-import { expectFreeSpace, Reopener } from './reopen.ts';
+import { expectFreeSpace, Reopener } from './write-failure-recovery.ts';
 
-export { recoveryOf } from './reopen.ts';
+export { recoveryOf } from './write-failure-recovery.ts';
 
 const DATA_FILE: RegExp = /\.(ldb|sst|log)$/;
 const TABLE: RegExp = /\.(ldb|sst)$/;

@@ -5,8 +5,8 @@
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
-import { damage, VIEW } from './database.ts';
-import type { Database, Operation } from './database.ts';
+import { damage, VIEW } from './level-helpers.ts';
+import type { Database, Operation } from './level-helpers.ts';
 import {
   hasChecksum,
   kindOf,
@@ -90,8 +90,8 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
  * A step that only raises the schema number, for data that a higher layer converts itself when it opens them. An
  * earlier release would not find the converted data, and so must refuse the directory.
  *
- * 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain.ts). 4 to 5: a group's
- * older messages are stored in blocks (src/groups/messages/storage-blocks.ts).
+ * 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain-format.ts). 4 to 5: a
+ * group's older messages are stored in blocks (src/groups/messages/storage-blocks.ts).
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;

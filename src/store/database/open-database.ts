@@ -8,8 +8,8 @@ import { readHex, writeHex } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { JournalLevel } from '../journal/journal-in-database.ts';
 import { SOURCES_SECRET_BYTES } from '../seen/source-tags.ts';
-import { damage, readChecked, rootCause, put, storeError, VIEW } from './database.ts';
-import type { AnyLevel, Database } from './database.ts';
+import { damage, readChecked, rootCause, put, storeError, VIEW } from './level-helpers.ts';
+import type { AnyLevel, Database } from './level-helpers.ts';
 import type { DatabaseHandle } from './database-handle.ts';
 import {
   SOURCES_KEY,

@@ -19,8 +19,8 @@ import { open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { concat } from '../../base/util/concat.ts';
 import { journalKey, journalPosition } from '../database/key-layout.ts';
-import { segmentPlanOf } from './journal.ts';
-import type { Journal, SegmentPlan, Rewritten, Written } from './journal.ts';
+import { segmentPlanOf } from './journal-interface.ts';
+import type { Journal, SegmentPlan, Rewritten, Written } from './journal-interface.ts';
 import { gapMarkerOf, encodeRecord, readRecords } from './record.ts';
 import type { JournalRecord, JournalVisitor } from './record.ts';
 
@@ -60,7 +60,7 @@ export class JournalFile implements Journal {
    * @param isSynced whether records survive a power cut
    * @param secret masks the record headers, see record.ts
    * @param folder its `absence` is a promise while LevelDB's lock on the directory is released, and writes wait for it.
-   *   See database/reopen.ts
+   *   See database/write-failure-recovery.ts
    */
   constructor(
     dir: string,

@@ -3,13 +3,13 @@
  * database that the caller opened.
  */
 import { concat } from '../../base/util/concat.ts';
-import { VIEW } from '../database/database.ts';
-import type { Database } from '../database/database.ts';
+import { VIEW } from '../database/level-helpers.ts';
+import type { Database } from '../database/level-helpers.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { JOURNAL_RANGE, journalKey, journalPosition } from '../database/key-layout.ts';
-import { DiskSpace } from '../database/disk-space.ts';
-import { segmentPlanOf } from './journal.ts';
-import type { Journal, SegmentPlan, Rewritten, Written } from './journal.ts';
+import { DiskSpace } from '../database/disk-space-reclaimer.ts';
+import { segmentPlanOf } from './journal-interface.ts';
+import type { Journal, SegmentPlan, Rewritten, Written } from './journal-interface.ts';
 import { encodeRecord, readRecords } from './record.ts';
 import type { JournalRecord, JournalVisitor } from './record.ts';
 

@@ -3,12 +3,12 @@
  * checkpoint. Until then, the changes exist only in RAM and in the journal.
  */
 import { Buffer, unref } from '#platform';
-import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/database.ts';
-import type { Database, Operation } from '../database/database.ts';
+import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/level-helpers.ts';
+import type { Database, Operation } from '../database/level-helpers.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { logKey, valueKey } from '../database/key-layout.ts';
 import { GrowableBuffer } from '../seen-log/growable-buffer.ts';
-import type { Sequence } from '../seen-log/sequence.ts';
+import type { Sequence } from '../seen-log/batch-positions.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
 /**

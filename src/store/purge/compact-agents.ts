@@ -3,11 +3,11 @@
  * data leave the disk. Its manifest and its file LOG contain keys, but no values. Other databases offer no such
  * control.
  */
-import { double, put, VIEW } from '../database/database.ts';
-import type { Database, Operation } from '../database/database.ts';
+import { double, put, VIEW } from '../database/level-helpers.ts';
+import type { Database, Operation } from '../database/level-helpers.ts';
 import { AgentPart, agentEnd, agentKey, JOURNAL_RANGE, LAST_KEY } from '../database/key-layout.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
-import { compactable, KEYS } from '../database/disk-space.ts';
+import { compactable, KEYS } from '../database/disk-space-reclaimer.ts';
 import type { SeenLog } from '../seen-log/seen-log.ts';
 
 export interface AgentCompactionPort {

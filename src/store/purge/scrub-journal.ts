@@ -3,9 +3,9 @@
  * checkpoints stay where they are. The last change of each key stays, too, so a repair replays to the same state.
  */
 import { crc32 } from '#platform';
-import type { Operation } from '../database/database.ts';
+import type { Operation } from '../database/level-helpers.ts';
 import { isKeyOf, writeUint32 } from '../database/key-layout.ts';
-import type { Journal, Rewritten } from '../journal/journal.ts';
+import type { Journal, Rewritten } from '../journal/journal-interface.ts';
 import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record.ts';
 import { nameOf } from '../journal/write-behind.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';

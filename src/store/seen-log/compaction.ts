@@ -5,16 +5,16 @@
 import { unref } from '#platform';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { readChecked } from '../database/database.ts';
-import type { Database } from '../database/database.ts';
+import { readChecked } from '../database/level-helpers.ts';
+import type { Database } from '../database/level-helpers.ts';
 import { BUCKET_MS, bucketOf, isBefore, LOG_START, valueKey } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 import type { SeenSet } from '../seen/seen-set.ts';
 import { TruncationPoints } from './truncation-points.ts';
 import type { SeenLog } from './seen-log.ts';
-import type { Sequence } from './sequence.ts';
+import type { Sequence } from './batch-positions.ts';
 
-const loadMerging = /* @__PURE__ */ lazily(() => import('./merging.ts'));
+const loadMerging = /* @__PURE__ */ lazily(() => import('./merge-batches.ts'));
 
 /** How often expired rumor ids are deleted. Our choice: often enough, since ids expire in six-hour buckets. */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
@@ -180,7 +180,7 @@ export class Compaction {
     // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      // If the lazy import of merging.ts fails, the seen-log stays unchanged until the next merge.
+      // If the lazy import of merge-batches.ts fails, the seen-log stays unchanged until the next merge.
       const code = await loadMerging().catch(() => undefined);
       if (code === undefined) return;
       this.#records -= await code.mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>

@@ -2,11 +2,11 @@
  * The seen-log: the durable form of the seen-set, as batches of id records in the database. It is replayed at a start,
  * and truncated at its oldest end.
  */
-import { batchesOf, damage, checkedValue, VIEW } from '../database/database.ts';
-import type { Database } from '../database/database.ts';
+import { batchesOf, damage, checkedValue, VIEW } from '../database/level-helpers.ts';
+import type { Database } from '../database/level-helpers.ts';
 import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
-import type { DiskSpace } from '../database/disk-space.ts';
+import type { DiskSpace } from '../database/disk-space-reclaimer.ts';
 
 /** The read-ahead of a scan, in bytes. Our choice: a few full batches of ids, which have 256 KiB each. */
 const READ_AHEAD_BYTES: number = 1024 * 1024;

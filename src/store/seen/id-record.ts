@@ -46,7 +46,7 @@ export function mergeStates(a: number, b: number): number {
 /**
  * Encodes one id record of the seen-set at offset `at`.
  * @param tag the 16-bit hash of the peer that sent the rumor, see source-tags.ts
- * @param agent the agent's number, see agent-state.ts
+ * @param agent the agent's number, see agent-state-persistence.ts
  */
 export function writeIdRecord(
   into: Uint8Array,
@@ -68,7 +68,7 @@ export function tagAt(bytes: Uint8Array, at: number): number {
   return (bytes[at + ID_BYTES + 1]! << 8) | bytes[at + ID_BYTES + 2]!;
 }
 
-/** Reads the number of the rumor's agent (see agent-state.ts) from the id record at offset `at`. */
+/** Reads the number of the rumor's agent (see agent-state-persistence.ts) from the id record at offset `at`. */
 export function agentAt(bytes: Uint8Array, at: number): number {
   return bytes[at + ID_BYTES + 3]!;
 }

@@ -3,7 +3,7 @@
  */
 import type { Readable, Writable } from 'node:stream';
 import { styleText } from 'node:util';
-import { oneLine } from '../../marks/names.ts';
+import { oneLine } from '../../marks/name-validation.ts';
 import { jsonOf } from '../../base/util/payload-text.ts';
 
 /** The standard streams of the process. Tests inject their own. */

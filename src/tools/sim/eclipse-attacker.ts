@@ -7,7 +7,7 @@ import { MAX_CONTACTS } from '../../network/hyparview/config.ts';
 import { sample } from '../../network/hyparview/random-choice.ts';
 import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
 import type { Random } from '../../base/random.ts';
-import type { Actor, SimulatedNode } from './nodes.ts';
+import type { Actor, SimulatedNode } from './overlay-node-types.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
 
 export class Attacker implements Actor {

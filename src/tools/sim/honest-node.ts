@@ -8,7 +8,7 @@ import { ContactBook } from '../../network/hyparview/contacts/contact-book.ts';
 import { HyParView } from '../../network/hyparview/hyparview.ts';
 import type { OverlayEffect, OverlayEvent, OverlayInput, OverlayRole } from '../../network/hyparview/messages.ts';
 import type { Random } from '../../base/random.ts';
-import type { Actor, NodeIndex, SimulatedNode } from './nodes.ts';
+import type { Actor, NodeIndex, SimulatedNode } from './overlay-node-types.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
 
 /** Adds a node that follows the protocol. It stays idle until it gets a `JoinRequested`. */

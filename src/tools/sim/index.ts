@@ -7,9 +7,9 @@ import { MAX_HOPS } from '../../wrapper/config.ts';
 import { expectObject } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
 import type { MessageDelivery, MessageSource, ObservedMessage } from './apps/delivery-log.ts';
-import type { Simulation } from './apps/simulation.ts';
+import type { Simulation } from './apps/simulation-types.ts';
 import { expectOneOf, expectShare, expectInteger } from './option-checks.ts';
-import { GRAPH_NAMES } from './gossip/graphs.ts';
+import { GRAPH_NAMES } from './gossip/friend-graph-models.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenarios/common.ts';
 import { runRemoval } from './removal/removal.ts';
 import { runAbsence } from './scenarios/absence.ts';
@@ -41,10 +41,10 @@ export type { RemovalFigures } from './removal/removal.ts';
 export type { ReachFigures } from './scenarios/reach.ts';
 export type { StrangersFigures } from './scenarios/strangers.ts';
 export type { SybilsFigures } from './scenarios/sybils.ts';
-export { GRAPH_NAMES, readEdgeList } from './gossip/graphs.ts';
-export type { FriendGraph, GraphName } from './gossip/graphs.ts';
+export { GRAPH_NAMES, readEdgeList } from './gossip/friend-graph-models.ts';
+export type { FriendGraph, GraphName } from './gossip/friend-graph-models.ts';
 export { simulateApp } from './apps/simulate-app.ts';
-export type { SimulateAppOptions, Simulation } from './apps/simulation.ts';
+export type { SimulateAppOptions, Simulation } from './apps/simulation-types.ts';
 export type { MessageDelivery, MessageSource, ObservedMessage } from './apps/delivery-log.ts';
 
 /** @deprecated Use {@link Simulation}, the same type. */

@@ -14,8 +14,8 @@ import { graphOf } from './graph-stats.ts';
 import type { Graph } from './graph-stats.ts';
 import { Latencies } from './latencies.ts';
 import type { LatencyOptions } from './latencies.ts';
-import { INPUT_CODES, newNode } from './nodes.ts';
-import type { Actor, NodeIndex, SimulatedNode } from './nodes.ts';
+import { INPUT_CODES, newNode } from './overlay-node-types.ts';
+import type { Actor, NodeIndex, SimulatedNode } from './overlay-node-types.ts';
 import { TraceHash } from './trace-hash.ts';
 
 export interface SimulatedNetworkOptions extends LatencyOptions {

@@ -6,7 +6,7 @@ import { Subscription } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Rumor } from '../../base/agent.ts';
 import type { Trace } from '../../base/delivery-explanation.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { GossipApp } from '../../node/app.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageArchive } from './message-archive.ts';

@@ -9,7 +9,7 @@ import { fact, forget, refuse, save, watch } from '../../base/agent.ts';
 import type { Agent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { App } from '../../node/app.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 

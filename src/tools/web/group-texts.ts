@@ -1,7 +1,7 @@
 /** The texts of the web page and the chat about group events, removals and backups, in everyday words. */
 import type { LeftOutFile } from '../../groups/attachments/backed-up-files.ts';
 import type { GroupEvent, Person } from '../../groups/group.ts';
-import type { StillThere } from '../../groups/devices/me.ts';
+import type { StillThere } from '../../groups/devices/me-types.ts';
 
 /**
  * Returns a sentence for an event that the user should see at once; `undefined` for events that belong only in the

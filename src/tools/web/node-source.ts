@@ -13,8 +13,8 @@ import type { Group } from '../../groups/group.ts';
 import { namesOthers } from '../../groups/invites/any-member/link-format.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { Newcomer } from '../../groups/devices/me.ts';
-import { removeMember } from '../../node/control/removal.ts';
+import type { Newcomer } from '../../groups/devices/me-types.ts';
+import { removeMember } from '../../node/control/remove-member.ts';
 import { changeRole, leaveGroup } from '../../node/control/role-changes.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
@@ -23,7 +23,7 @@ import type { MessageArchive } from './message-archive.ts';
 import { AppObserver } from './app-observer.ts';
 import type { ShownApp } from './app-observer.ts';
 import { GroupListObserver } from './group-list-observer.ts';
-import { observeNode } from './node-observer.ts';
+import { observeNode } from './activity-log-observer.ts';
 import { leftOutText } from './group-texts.ts';
 import type {
   PageCommand,

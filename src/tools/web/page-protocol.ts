@@ -7,7 +7,7 @@ import type { Attachment } from '../../groups/files/attachment.ts';
 import type { FileProgress, GroupFile } from '../../groups/files/file-types.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { Role } from '../../groups/group.ts';
-import type { Device, Me as User, Newcomer } from '../../groups/devices/me.ts';
+import type { Device, Me as User, Newcomer } from '../../groups/devices/me-types.ts';
 import type { RoleChange, ShownRoles } from '../../node/control/role-changes.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 

@@ -2,7 +2,7 @@
  * The web page's view model: holds the current state, and pushes changes to the listening pages. It does not call the
  * node: observers feed it.
  */
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { upsertRecent } from './recent-messages.ts';
 import type {

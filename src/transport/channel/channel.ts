@@ -6,15 +6,15 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { atTurnEnd } from '../../base/util/turn-end.ts';
+import { atTurnEnd } from '../../base/util/turn-end-flush.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
-import type { ChannelFault } from './fault.ts';
+import type { ChannelFault } from './failure-reasons.ts';
 import { ChannelFrameReader, ChannelFrameWriter, MAX_CHANNEL_MESSAGE_BYTES } from './frames.ts';
 import type { Control, Inbound } from './frames.ts';
 import { AnsweringSide, DiallingSide } from './handshake.ts';
 import type { HandshakeSide, HandshakeStep, Party } from './handshake.ts';
-import { FIRST_VERSION, readRefusal } from './hello.ts';
+import { FIRST_VERSION, readRefusal } from './version-negotiation.ts';
 import { NONE, TAG_BYTES } from './noise-state.ts';
 import type { CipherState } from './noise-state.ts';
 

@@ -2,7 +2,8 @@
  * The handshake of a secure channel, from the first byte to two ciphers (docs/protocol/links.md#handshake). It takes
  * three messages of at most 1 KiB:
  *
- *   dialler → hello (hello.ts)   ← Noise message 2, with a certificate   → Noise message 3, with a certificate
+ *   dialler → hello (version-negotiation.ts)   ← Noise message 2, with a certificate   → Noise message 3, with a
+ *   certificate
  *
  * The hello lists the dialler's link protocol versions. If version 2 is among them, the responder appends its own
  * version to its certificate. Whatever else follows a certificate is for future versions.
@@ -13,8 +14,8 @@
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { CERTIFICATE_BYTES, verifyCertificate } from './certificate.ts';
-import type { ChannelFault } from './fault.ts';
+import { CERTIFICATE_BYTES, verifyCertificate } from './static-key-certificate.ts';
+import type { ChannelFault } from './failure-reasons.ts';
 import {
   clockSkewRefusal,
   encodeHello,
@@ -25,8 +26,8 @@ import {
   VERSION,
   VERSIONS,
   WRONG_KEY_REFUSAL,
-} from './hello.ts';
-import type { NetworkKey } from './hello.ts';
+} from './version-negotiation.ts';
+import type { NetworkKey } from './version-negotiation.ts';
 import { Handshake, XX, XXpsk3 } from './noise.ts';
 import type { CipherState } from './noise.ts';
 import { NONE } from './noise-state.ts';
@@ -40,7 +41,7 @@ export interface Party {
   readonly network: NetworkKey;
   /** The X25519 static secret key, 32 bytes. */
   readonly staticSecret: Uint8Array;
-  /** Binds the static key to the identity. See certificate.ts. */
+  /** Binds the static key to the identity. See static-key-certificate.ts. */
   readonly certificate: Uint8Array;
 }
 

@@ -1,8 +1,8 @@
 /** State and helpers that the parts of the link core share. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import { Connections } from './connections.ts';
-import type { ConnectionState } from './connections.ts';
-import type { LinkEffect, LinkLimits, LinkNeed } from './events.ts';
+import { Connections } from './connection-table.ts';
+import type { ConnectionState } from './connection-table.ts';
+import type { LinkEffect, LinkLimits, LinkNeed } from './inputs-and-effects.ts';
 import { checkIntervalMs, startProbe } from './liveness.ts';
 
 export class LinkContext {

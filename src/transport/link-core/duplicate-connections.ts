@@ -1,6 +1,6 @@
 /** Resolves duplicate connections to the same peer, by the rule in the header of link-core.ts. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import type { ConnectionState } from './connections.ts';
+import type { ConnectionState } from './connection-table.ts';
 import type { LinkContext } from './context.ts';
 
 /**

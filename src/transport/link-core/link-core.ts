@@ -13,13 +13,13 @@
  *
  * Sans-I/O.
  */
-import { ofLargestOwner } from '../../base/util/largest-owner.ts';
+import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { ConnectionState } from './connections.ts';
+import type { ConnectionState } from './connection-table.ts';
 import { LinkContext } from './context.ts';
-import { CROWDED, LOST } from './events.ts';
-import type { ConnectionId, LinkEffect, LinkInput, LinkLimits, LinkNeed, Reading } from './events.ts';
+import { CROWDED, LOST } from './inputs-and-effects.ts';
+import type { ConnectionId, LinkEffect, LinkInput, LinkLimits, LinkNeed, Reading } from './inputs-and-effects.ts';
 import { linkToEvict, rangeOf } from './link-eviction.ts';
 import { DUPLICATE, DuplicateConnections } from './duplicate-connections.ts';
 import { checkBuffer, checkIntervalMs, checkSilence, DRAIN_POLL_MS, restartClocks } from './liveness.ts';

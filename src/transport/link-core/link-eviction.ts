@@ -1,8 +1,8 @@
 /** The eviction policy for links, which applies when `maxLinks` are open. Sans-I/O. */
-import { ofLargestOwner } from '../../base/util/largest-owner.ts';
+import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { ConnectionState } from './connections.ts';
-import type { LinkNeed } from './events.ts';
+import type { ConnectionState } from './connection-table.ts';
+import type { LinkNeed } from './inputs-and-effects.ts';
 
 /**
  * Chooses the link to evict for a new connection: the oldest idle link of the address range with the most idle links.

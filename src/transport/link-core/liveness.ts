@@ -1,6 +1,6 @@
 /** Failure detection for links: heartbeats find a dead peer, and send-buffer checks find a slow reader. Sans-I/O. */
-import type { ConnectionState } from './connections.ts';
-import type { LinkLimits, Reading } from './events.ts';
+import type { ConnectionState } from './connection-table.ts';
+import type { LinkLimits, Reading } from './inputs-and-effects.ts';
 
 /**
  * How often to check a congested link. A link that drains `maxBufferedBytes` (1 MiB) in this time transfers 50 MiB/s.

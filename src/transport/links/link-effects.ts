@@ -2,8 +2,8 @@
 import { assert, assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SecureChannel } from '../channel/channel.ts';
-import type { ConnectionId, LinkEffect, Reading } from '../link-core/events.ts';
-import { MessageOrder } from '../link-core/message-order.ts';
+import type { ConnectionId, LinkEffect, Reading } from '../link-core/inputs-and-effects.ts';
+import { MessageOrder } from '../link-core/reorder-buffer.ts';
 import type { OpenConnections } from './open-connections.ts';
 import type { LinksOptions } from './options.ts';
 import type { LinkEventQueue } from './event-queue.ts';

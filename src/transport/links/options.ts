@@ -3,7 +3,7 @@ import type { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import type { Identity } from '../identity.ts';
-import type { LinkNeed } from '../link-core/events.ts';
+import type { LinkNeed } from '../link-core/inputs-and-effects.ts';
 import type { Transport, Visitor } from '../transport.ts';
 
 /** Link events, delivered one at a time from socket events and timers, never from within a call to `Links`. */

@@ -1,8 +1,8 @@
 /** This node's Noise static key and its certificate, rotated every day. I/O adapter. */
 import { primitives } from '../../base/crypto/index.ts';
-import { issueCertificate } from '../channel/certificate.ts';
+import { issueCertificate } from '../channel/static-key-certificate.ts';
 import type { Party } from '../channel/handshake.ts';
-import type { NetworkKey } from '../channel/hello.ts';
+import type { NetworkKey } from '../channel/version-negotiation.ts';
 import type { Identity } from '../identity.ts';
 
 /**

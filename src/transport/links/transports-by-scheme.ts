@@ -2,7 +2,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
-import { handshakeError } from '../channel/fault.ts';
+import { handshakeError } from '../channel/failure-reasons.ts';
 import { unreachable } from '../transport.ts';
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
 

@@ -4,10 +4,10 @@
  * {@link MAX_CHALLENGES} slots, and no native code sees its packets.
  */
 import { randomBytes } from 'node:crypto';
-import { ofLargestOwner } from '../../base/util/largest-owner.ts';
-import { keepNewest } from '../../base/util/keep-newest.ts';
+import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { hostPrefix } from '../address/address.ts';
-import { ICE_TEXT } from './description.ts';
+import { ICE_TEXT } from './ice-dtls-parameters.ts';
 import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stun.ts';
 
 /**

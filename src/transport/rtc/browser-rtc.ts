@@ -5,9 +5,9 @@ import { cannotListen } from '../ws/browser-ws.ts';
 import { rtcAddress } from './address.ts';
 import { DataConnection } from './data-connection.ts';
 import { writeSdp, readOwnSdp } from './sdp.ts';
-import type { EndpointDescription } from './description.ts';
-import { dial, holePunch } from './endpoint.ts';
-import type { EndpointOptions, RtcEndpoint } from './endpoint.ts';
+import type { EndpointDescription } from './ice-dtls-parameters.ts';
+import { dial, holePunch } from './dial-and-hole-punch.ts';
+import type { EndpointOptions, RtcEndpoint } from './dial-and-hole-punch.ts';
 
 export function rtc(): Transport {
   return {

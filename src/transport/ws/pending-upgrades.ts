@@ -2,7 +2,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { ofLargestOwner } from '../../base/util/largest-owner.ts';
+import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
 import { hostPrefix } from '../address/address.ts';
 
 interface Waiting {

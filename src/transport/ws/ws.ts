@@ -16,7 +16,7 @@ import { lazily } from '../../base/util/lazy-import.ts';
 import { parseAddress } from '../address/address.ts';
 import type { Address } from '../address/address.ts';
 import { pathSuffixIn } from '../address/relay-address.ts';
-import { handshakeError, isNotHearsay } from '../channel/fault.ts';
+import { handshakeError, isNotHearsay } from '../channel/failure-reasons.ts';
 import { firstToAnswer } from '../happy-eyeballs.ts';
 import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable } from '../transport.ts';
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';

@@ -5,7 +5,7 @@ import type { Random } from '../../base/random.ts';
 import type { GossipConfig } from '../config.ts';
 import { KnownPeers } from './known-peers.ts';
 import { OutgoingWatches } from './outgoing-watches.ts';
-import type { GossipEffect } from './messages.ts';
+import type { GossipEffect } from './inputs-and-effects.ts';
 
 /** The shared empty list. It is not frozen, because a loop over frozen and other arrays allocates in every step. */
 const NOTHING: readonly never[] = [];

@@ -3,8 +3,9 @@
  * tell, and which rumors to deliver, forward, pass and remember. It follows test/rules.md#gossip. Payloads, hashes, the
  * clock and the RNG come from outside.
  *
- * Subscriptions are in audience.ts, the watches of the local pals and overlay in peer-sources.ts, decisions about
- * rumors in rumor-policy.ts, and passing in proxy-passing.ts. `src/runtime/exchange` moves rumors between nodes.
+ * Subscriptions are in hear-tell-enforcement.ts, the watches of the local pals and overlay in peer-source-watches.ts,
+ * decisions about rumors in rumor-policy.ts, and passing in proxy-passing.ts. `src/runtime/exchange` moves rumors
+ * between nodes.
  *
  * The caller must perform all effects in order. It must also validate an agent's output (`configChange`, the marks)
  * before making it an input, because a step cannot be undone. Sans-I/O.
@@ -15,12 +16,12 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
 import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameConfig, toSaved } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
-import { Audience } from './audience.ts';
+import { Audience } from './hear-tell-enforcement.ts';
 import type { Refusal } from './known-peers.ts';
 import { Context } from './context.ts';
 import type { HeldRoute } from './held-rumors.ts';
-import { LocalWatches } from './peer-sources.ts';
-import type { GossipEffect, Input, Timer, Verdict } from './messages.ts';
+import { LocalWatches } from './peer-source-watches.ts';
+import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.ts';
 import { ProxyPassing } from './proxy-passing.ts';
 import type { RestoredRumor } from './proxy-passing.ts';
 import type { QuarantineEntry } from './quarantine.ts';

@@ -5,7 +5,7 @@
 import type { Trust } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Whos } from '../config.ts';
-import type { NeighborChange, PalChange, PalsList } from './messages.ts';
+import type { NeighborChange, PalChange, PalsList } from './inputs-and-effects.ts';
 
 type ListName = PalsList | 'neighbors';
 

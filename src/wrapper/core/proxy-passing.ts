@@ -8,10 +8,10 @@
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Context } from './context.ts';
-import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './delays.ts';
+import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './proxy-passing-delays.ts';
 import { HeldRumors } from './held-rumors.ts';
 import type { HeldLimits, HeldRumor, HeldRoute } from './held-rumors.ts';
-import { Proxies } from './proxies.ts';
+import { Proxies } from './proxy-selector.ts';
 
 /** A rumor that was held for proxy passing before a restart, as read from disk. */
 export type RestoredRumor<Body> = Pick<

@@ -5,8 +5,8 @@
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../config.ts';
 import type { Context } from './context.ts';
-import { leaveMs } from './delays.ts';
-import type { Input, Verdict } from './messages.ts';
+import { leaveMs } from './proxy-passing-delays.ts';
+import type { Input, Verdict } from './inputs-and-effects.ts';
 import type { ProxyPassing } from './proxy-passing.ts';
 import { Quarantine } from './quarantine.ts';
 import type { QuarantineEntry, QuarantineLimits } from './quarantine.ts';

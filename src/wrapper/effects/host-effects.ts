@@ -2,12 +2,12 @@
 import { forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../base/agent.ts';
 import type { Bowl, CountReport, Effect } from '../../base/agent.ts';
 import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
-import { FORBIDDEN } from '../core/audience.ts';
-import type { GossipEffect } from '../core/messages.ts';
-import { bytesOf } from '../rumor/body.ts';
-import type { Body } from '../rumor/body.ts';
+import { FORBIDDEN } from '../core/hear-tell-enforcement.ts';
+import type { GossipEffect } from '../core/inputs-and-effects.ts';
+import { bytesOf } from '../rumor/decode-body.ts';
+import type { Body } from '../rumor/decode-body.ts';
 import { GOSSIP_RUMOR, passedRumor } from '../../marks/rumor-format.ts';
-import { heldValue } from '../saved/held-entries.ts';
+import { heldValue } from '../saved/held-rumor-format.ts';
 import {
   CONFIG_KEY,
   HEAR_WIRES,
@@ -17,7 +17,7 @@ import {
   PASS_WIRES,
   QUARANTINE_KEYS,
   timerWire,
-} from '../saved/wires.ts';
+} from '../saved/reserved-wires-and-keys.ts';
 
 const PALS_AGENT = 'pals';
 const OVERLAY_AGENT = 'overlay';

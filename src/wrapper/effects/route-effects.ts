@@ -10,9 +10,9 @@ import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../
 import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-format.ts';
 import { configChange } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
-import type { Input } from '../core/messages.ts';
-import type { Body } from '../rumor/body.ts';
-import { Greeting } from './greeting.ts';
+import type { Input } from '../core/inputs-and-effects.ts';
+import type { Body } from '../rumor/decode-body.ts';
+import { Greeting } from './new-subscriber-rumors.ts';
 
 /** Replaces an effect of the wrapped agent: an effect for the host, or an input for the core. */
 export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };

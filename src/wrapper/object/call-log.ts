@@ -8,8 +8,8 @@
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import { CALLS_PATH as CALLS, SEGMENTS_PATH as SEGMENTS } from '../../marks/reserved-paths.ts';
-import { byOrder } from './call.ts';
-import type { Call, CallPosition } from './call.ts';
+import { byOrder } from './call-codec.ts';
+import type { Call, CallPosition } from './call-codec.ts';
 
 const SNAPSHOT = '/object/snapshot';
 

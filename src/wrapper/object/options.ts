@@ -3,9 +3,9 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { expect } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Argument } from '../../marks/define-agent.ts';
-import { isMark } from '../../marks/names.ts';
-import { isSchema } from '../../marks/schema.ts';
-import type { InputOf, Schema } from '../../marks/schema.ts';
+import { isMark } from '../../marks/name-validation.ts';
+import { isSchema } from '../../marks/schema-validation.ts';
+import type { InputOf, Schema } from '../../marks/schema-validation.ts';
 
 type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);
 type AuthorIf<By> = By extends true ? [by: PeerId] : [];

@@ -7,8 +7,8 @@
  */
 import type { AgentEvent, Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { byOrder } from './call.ts';
-import type { CallPosition } from './call.ts';
+import { byOrder } from './call-codec.ts';
+import type { CallPosition } from './call-codec.ts';
 import type { Snapshot, SnapshotTip } from './call-log.ts';
 import type { CheckedObject } from './options.ts';
 import { decodeState, encodeState } from './snapshot-codec.ts';

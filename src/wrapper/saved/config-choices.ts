@@ -3,8 +3,8 @@ import { save } from '../../base/agent.ts';
 import type { Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { choicesIn, isConfigField, configPermissiveness, VERSIONS_KEY, versionsOf } from '../../marks/saved-config.ts';
-import { mergeRegisters, nextVersion } from '../../base/register-crdt.ts';
-import type { Registers } from '../../base/register-crdt.ts';
+import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
+import type { Registers } from '../../base/trust-settings-crdt.ts';
 
 /**
  * The config fields that the user chose for one agent, each with a version. The gossip core saves the values, in the

@@ -2,7 +2,7 @@
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { SUBSCRIBER_KEYS } from './wires.ts';
+import { SUBSCRIBER_KEYS } from './reserved-wires-and-keys.ts';
 
 /** The most subscribers that are remembered (our choice: the default of `limits.maxPals`). */
 export const MAX_KNOWN_SUBSCRIBERS = 10_000;

@@ -1,6 +1,6 @@
 /**
- * The peek paths at which the node reads the wrapper's state. They are apart from wires.ts, because every browser
- * bundle loads these paths, even one without `withGossip`.
+ * The peek paths at which the node reads the wrapper's state. They are apart from reserved-wires-and-keys.ts, because
+ * every browser bundle loads these paths, even one without `withGossip`.
  */
 import type { Path } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';

@@ -7,7 +7,7 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { parseRumor } from '../../marks/rumor-format.ts';
 import type { WireRumor } from '../../marks/rumor-format.ts';
-import { QUARANTINE_KEYS } from './wires.ts';
+import { QUARANTINE_KEYS } from './reserved-wires-and-keys.ts';
 
 export interface SavedRumor {
   readonly id: RumorId;

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { FileIndex } from '../../../src/groups/attachments/file-index.ts';
 import { idOf } from '../../../src/groups/history/history.ts';
-import type { Entry, MessageFields } from '../../../src/groups/messages/log.ts';
+import type { Entry, MessageFields } from '../../../src/groups/messages/message-log.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 
 const [LAPTOP, PHONE, BOB] = ['a', 'b', 'c'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];

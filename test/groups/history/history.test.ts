@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { History } from '../../../src/groups/history/history.ts';
-import type { Entry } from '../../../src/groups/messages/log.ts';
-import type { KnownPerson } from '../../../src/groups/core/updates.ts';
+import type { Entry } from '../../../src/groups/messages/message-log.ts';
+import type { KnownPerson } from '../../../src/groups/core/group-update-types.ts';
 import { idOf } from '../support/members.ts';
 
 const [ann, bob] = [idOf(1), idOf(2)];

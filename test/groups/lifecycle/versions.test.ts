@@ -1,6 +1,6 @@
 /** What a later version adds does no harm, and reaches those who can read it. */
 import { expect, test } from '@jest/globals';
-import type { MessageLog } from '../../../src/groups/messages/log.ts';
+import type { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { Keyring, linkTo, shortHash } from '../../../src/groups/keys/group-crypto.ts';
 import { HeartbeatTracker } from '../../../src/groups/presence/heartbeat-tracker.ts';
 import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';

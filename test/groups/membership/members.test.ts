@@ -6,8 +6,8 @@ import { V2Roster } from '../../../src/groups/membership/v2/v2-roster.ts';
 import { MAX_ADMITTED } from '../../../src/groups/membership/v2/evaluation.ts';
 import { signed } from '../../../src/groups/keys/group-crypto.ts';
 import { decodeV2Statement } from '../../../src/groups/membership/v2/statement-wire.ts';
-import { CREATION, MAX_PER_GRANT } from '../../../src/groups/membership/statements.ts';
-import type { SignedStatement, Statement } from '../../../src/groups/membership/statements.ts';
+import { CREATION, MAX_PER_GRANT } from '../../../src/groups/membership/statement-types.ts';
+import type { SignedStatement, Statement } from '../../../src/groups/membership/statement-types.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import type { Group } from '../../../src/index.ts';
 import { History } from '../../../src/groups/history/history.ts';
-import type { Entry } from '../../../src/groups/messages/log.ts';
+import type { Entry } from '../../../src/groups/messages/message-log.ts';
 import { Friends, history, linesOf } from '../support/friends.ts';
 import { idOf } from '../support/members.ts';
 

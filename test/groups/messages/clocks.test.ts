@@ -1,7 +1,7 @@
 /** Clocks of members that are wrong, or were. */
 import { describe, expect, test } from '@jest/globals';
 import { EphemeralLimiter } from '../../../src/groups/presence/ephemeral-limiter.ts';
-import type { GroupUpdate } from '../../../src/groups/core/updates.ts';
+import type { GroupUpdate } from '../../../src/groups/core/group-update-types.ts';
 import { EphemeralNumbers } from '../../../src/groups/presence/ephemeral-numbers.ts';
 import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
 import { seededRandom } from '../../../src/base/random.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { updatesForFiles } from '../../../src/groups/attachments/file-updates.ts';
 import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/saved-group.ts';
-import { entryContentOf } from '../../../src/node/in-group/message.ts';
+import { entryContentOf } from '../../../src/node/in-group/app-message-codec.ts';
 import { LaterCircle } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';
 

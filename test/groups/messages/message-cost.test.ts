@@ -3,7 +3,7 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
-import { Presence } from '../../../src/groups/presence/presence.ts';
+import { Presence } from '../../../src/groups/presence/failure-detector.ts';
 import { Keyring, linkTo } from '../../../src/groups/keys/group-crypto.ts';
 import { SavedView } from '../../../src/runtime/broadcast/saved-view.ts';
 import { Broadcast } from '../../../src/runtime/broadcast/broadcast.ts';

@@ -7,7 +7,7 @@ import { loadAll } from '../../../src/base/util/lazy-import.ts';
 import { startNode } from '../../../src/node/node.ts';
 import { VirtualTime } from '../../../src/tools/sim/apps/virtual-time.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 
 const RAW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 const worlds: Timed[] = [];

@@ -4,10 +4,10 @@
  */
 import type { GroupCredentials } from '../../../src/groups/keys/credentials.ts';
 import * as earlierRules from '../../../src/groups/membership/legacy-rules-chunk.ts';
-import { provideLegacyRules } from '../../../src/groups/protocol.ts';
+import { provideLegacyRules } from '../../../src/groups/protocol-versions.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import type { GossipMark, EventOutcome as Followed } from '../../../src/groups/core/event-outcome.ts';
-import type { GroupUpdate } from '../../../src/groups/core/updates.ts';
+import type { GroupUpdate } from '../../../src/groups/core/group-update-types.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { Heap } from '../../../src/tools/sim/heap.ts';

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { createIdentity, defineMarks, rtcTransport, withGossip, wsTransport } from '../../../src/index.ts';
 import type { HearsayNode, Identity, NodeOptions, Transport } from '../../../src/index.ts';
 import { startNode } from '../../../src/node/node.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import { next } from '../../support/nodes.ts';
 
 const marks = defineMarks({ line: z.string() });

@@ -2,12 +2,12 @@ import { afterEach, expect, test } from '@jest/globals';
 import { Host } from '../../../src/runtime/host/host.ts';
 import { topicOf } from '../../../src/runtime/host/open-broadcasts.ts';
 import { checkOptions } from '../../../src/node/options.ts';
-import { NodeEvents } from '../../../src/network/peers/events.ts';
+import { NodeEvents } from '../../../src/network/peers/node-events.ts';
 import { Peers } from '../../../src/network/peers/peers.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { HostilePeer } from '../../support/hostile-peer.ts';
 

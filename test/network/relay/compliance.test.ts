@@ -9,7 +9,7 @@ import type { PeerId } from '../../../src/base/ids.ts';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import { transportCompliance } from '../../../src/tools/testing/index.ts';
 import type { TransportUnderTest } from '../../../src/tools/testing/index.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import { rtcTransport } from '../../../src/transport/rtc/rtc-transport.ts';
 import type { Transport } from '../../../src/transport/transport.ts';
 import { wsTransport } from '../../../src/transport/ws/ws.ts';

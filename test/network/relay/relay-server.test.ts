@@ -7,7 +7,7 @@ import { relayListenAddress, withRelayClient } from '../../../src/network/relay/
 import type { PeerId } from '../../../src/base/ids.ts';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection, Listening } from '../../../src/transport/transport.ts';
 import { ManualClock } from '../../support/clock.ts';
 

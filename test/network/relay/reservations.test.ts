@@ -12,7 +12,7 @@ import { defineMarks, withGossip, wsTransport } from '../../../src/index.ts';
 import type { HearsayNode, NodeOptions, Transport } from '../../../src/index.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
 import { startNode } from '../../../src/node/node.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
 import { spawnFixture } from '../../support/child.ts';
 import type { Fixture } from '../../support/child.ts';

@@ -1,9 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
-import { readDouble } from '../../../src/store/database/database.ts';
-import type { Database, Operation } from '../../../src/store/database/database.ts';
+import { readDouble } from '../../../src/store/database/level-helpers.ts';
+import type { Database, Operation } from '../../../src/store/database/level-helpers.ts';
 import { withoutChecksum } from '../../../src/store/database/checksum.ts';
 import { RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
-import { Sequence } from '../../../src/store/seen-log/sequence.ts';
+import { Sequence } from '../../../src/store/seen-log/batch-positions.ts';
 
 type Put = Extract<Operation, { type: 'put' }>;
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { DEFAULT_OVERLAY_CONFIG } from '../../../src/network/hyparview/config.ts';
 import type { OverlayInput } from '../../../src/network/hyparview/messages.ts';
 import { seededRandom } from '../../../src/base/random.ts';
-import type { SimulatedNode } from '../../../src/tools/sim/nodes.ts';
+import type { SimulatedNode } from '../../../src/tools/sim/overlay-node-types.ts';
 import { componentSizes } from '../../../src/tools/sim/graph-stats.ts';
 import { simulate } from '../../../src/tools/sim/index.ts';
 import { Latencies } from '../../../src/tools/sim/latencies.ts';

@@ -5,9 +5,9 @@ import type { PeerId } from '../../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Random } from '../../../src/base/random.ts';
-import type { ConnectionId, LinkEffect, LinkInput, LinkLimits } from '../../../src/transport/link-core/events.ts';
+import type { ConnectionId, LinkEffect, LinkInput, LinkLimits } from '../../../src/transport/link-core/inputs-and-effects.ts';
 import { LinkCore } from '../../../src/transport/link-core/link-core.ts';
-import { MessageOrder } from '../../../src/transport/link-core/message-order.ts';
+import { MessageOrder } from '../../../src/transport/link-core/reorder-buffer.ts';
 
 const peerIds = ['1', '3', '5', '7', '9'].map((digit) => digit.repeat(64) as PeerId);
 const [ann = '' as PeerId, , self = '' as PeerId, , eve = '' as PeerId] = peerIds;

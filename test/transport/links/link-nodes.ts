@@ -8,7 +8,7 @@ import { createIdentity } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';
 import { Links } from '../../../src/transport/links/links.ts';
 import type { LinksOptions } from '../../../src/transport/links/options.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection, Transport } from '../../../src/transport/transport.ts';
 
 export const NOW_MS: number = Date.UTC(2026, 10, 20);

@@ -1,6 +1,6 @@
 /** A link that moves to another connection while messages are on their way. */
 import { afterEach, expect, test } from '@jest/globals';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
 import { bytes, closeLinks, Node, pair, settle, until } from './link-nodes.ts';
 

@@ -1,7 +1,7 @@
 /** Addresses that our user did not name are dialled only if we may. */
 import { afterEach, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { MemoryNetwork } from '../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import { closeLinks, Node } from './link-nodes.ts';
 import type { Plan } from './link-nodes.ts';
 

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
-import { firstStunServer } from '../../../src/transport/rtc/stun-server.ts';
+import { firstStunServer } from '../../../src/transport/rtc/pick-stun-server.ts';
 import { answerStun } from '../../../src/transport/rtc/rtc.ts';
 import { reply } from '../../../src/transport/rtc/loopback-proxy.ts';
 import { readRequest, StunResponder } from '../../../src/transport/rtc/stun.ts';

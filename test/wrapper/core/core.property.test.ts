@@ -8,7 +8,7 @@ import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig, Whos } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';
-import type { GossipEffect, Input, Verdict } from '../../../src/wrapper/core/messages.ts';
+import type { GossipEffect, Input, Verdict } from '../../../src/wrapper/core/inputs-and-effects.ts';
 import { ANN, BOB, BOUNDS, CAT, DAN, NOW, rumorOf } from './names.ts';
 
 const PEERS = [ANN, BOB, CAT, DAN];

@@ -6,7 +6,7 @@ import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';
 import type { CoreSetup } from '../../../src/wrapper/core/core.ts';
-import type { GossipEffect, Input, Verdict } from '../../../src/wrapper/core/messages.ts';
+import type { GossipEffect, Input, Verdict } from '../../../src/wrapper/core/inputs-and-effects.ts';
 import { ANN, BOB, BOUNDS, CAT, DAN, NOW, rumorOf } from './names.ts';
 
 type In = Input<string>;

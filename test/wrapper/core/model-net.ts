@@ -21,7 +21,7 @@ import { DiscreteEventQueue } from '../../../src/tools/sim/event-queue.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/core.ts';
-import type { GossipEffect, Input, Timer } from '../../../src/wrapper/core/messages.ts';
+import type { GossipEffect, Input, Timer } from '../../../src/wrapper/core/inputs-and-effects.ts';
 import type { RestoredRumor } from '../../../src/wrapper/core/proxy-passing.ts';
 import { BOUNDS, NOW, peerOf, rumorOf } from './names.ts';
 

@@ -19,9 +19,9 @@ import {
   LEAVE_MAX_MS,
   LEAVE_MEAN_MS,
   leaveMs,
-} from '../../../src/wrapper/core/delays.ts';
-import type { GossipEffect, Input } from '../../../src/wrapper/core/messages.ts';
-import { BLOCKED_MS, EPOCH_MIN_MS, EPOCH_SPREAD_MS, MISS_MS } from '../../../src/wrapper/core/proxies.ts';
+} from '../../../src/wrapper/core/proxy-passing-delays.ts';
+import type { GossipEffect, Input } from '../../../src/wrapper/core/inputs-and-effects.ts';
+import { BLOCKED_MS, EPOCH_MIN_MS, EPOCH_SPREAD_MS, MISS_MS } from '../../../src/wrapper/core/proxy-selector.ts';
 import { ANN, BOB, BOUNDS, CAT, DAN, NOW, peerOf, rumorOf } from './names.ts';
 
 type In = Input<string>;

@@ -8,7 +8,7 @@
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { badBackup, readWords } from './backup-words.ts';
+import { badBackup, readWords } from './backup-passphrase.ts';
 
 const encoder = new TextEncoder();
 const VERSION = 1;

@@ -20,7 +20,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { markApp } from '../app-names.ts';
+import { markApp } from '../user-app-markers.ts';
 import { changesOf, readApps } from './backup-apps.ts';
 import type { PauseApp } from './backup-apps.ts';
 import {
@@ -37,7 +37,7 @@ import {
 import type { BackupContent, NodeOnDisk, EncodedValues } from './backup-content.ts';
 import { bytesOf, decryptBackup, encryptBackup } from './backup-file.ts';
 import { admitOffline, membersOf } from './offline-admission.ts';
-import { badBackup, makeWords } from './backup-words.ts';
+import { badBackup, makeWords } from './backup-passphrase.ts';
 import { LAST_BACKUP_KEY } from './last-backup.ts';
 import { IS_RESTORED, ME, TRUST } from '../me-agent.ts';
 import { writeName } from '../user-name.ts';

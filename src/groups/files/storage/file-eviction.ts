@@ -1,5 +1,5 @@
 /** Chooses the files to evict when a group's files exceed their quota. Sans-I/O. */
-import { maxBy } from '../../../base/util/largest-owner.ts';
+import { maxBy } from '../../../base/util/fair-eviction.ts';
 import { sizeOf } from '../attachment.ts';
 
 /** The metadata of a file on this device. */

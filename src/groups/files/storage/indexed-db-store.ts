@@ -15,7 +15,7 @@ import { FileLocks } from './file-locks.ts';
 import { chunksIn, HashList } from '../source-reader.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 
-export { videoAddress } from '../streaming/video-source.ts';
+export { videoAddress } from '../streaming/video-worker-client.ts';
 
 /** The share of the origin's storage quota that files may take (our choice). */
 const SHARE = 1 / 4;

@@ -8,7 +8,7 @@ import { fact, refuse } from '../../../base/agent.ts';
 import type { Effect } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { isPersonName } from '../../../marks/names.ts';
+import { isPersonName } from '../../../marks/name-validation.ts';
 import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../../keys/credentials.ts';
 import type { SavedGroup } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';

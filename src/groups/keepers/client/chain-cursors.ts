@@ -1,7 +1,7 @@
 /** This device's saved read positions in the chains at keepers, so that a restart reads only new items. Sans-I/O. */
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
-import { START } from './store-state.ts';
-import type { ChainCursor, RemoteChain, RemoteStore } from './store-state.ts';
+import { START } from './remote-store-state.ts';
+import type { ChainCursor, RemoteChain, RemoteStore } from './remote-store-state.ts';
 
 /** The most saved read cursors of one group (our choice: enough for 500 documents at 8 members). */
 const MAX_CURSORS = 4_096;

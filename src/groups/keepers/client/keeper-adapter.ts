@@ -2,8 +2,8 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperLinks } from './keeper-links.ts';
 import type { MemberStores } from '../server/member-stores.ts';
-import type { KeeperStoreLinks } from './store-links.ts';
-import type { KeeperRequest } from './group-keepers.ts';
+import type { KeeperStoreLinks } from './keeper-store-client.ts';
+import type { KeeperRequest } from './keeper-selection.ts';
 import { keeperCode$ } from './keeper-loader.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 import type { Redacted, Redaction } from '../redaction/upload-index.ts';

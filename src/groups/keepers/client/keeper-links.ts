@@ -3,12 +3,12 @@
  * has no keeper refuses the first subscription, and gets no other until it accepts that one. I/O adapter.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
-import { isPersonName } from '../../../marks/names.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
+import { isPersonName } from '../../../marks/name-validation.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/remote-agents.ts';
-import { KeeperStoreLinks } from './store-links.ts';
-import type { KeeperStoreEvents } from './store-links.ts';
+import { KeeperStoreLinks } from './keeper-store-client.ts';
+import type { KeeperStoreEvents } from './keeper-store-client.ts';
 import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
 import type { Post } from '../server/wire.ts';
 

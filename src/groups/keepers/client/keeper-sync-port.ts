@@ -1,7 +1,7 @@
 /** The interface through which `keeper-sync.ts` reaches keepers, encryption keys and the disk. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Put } from '../server/wire.ts';
-import type { ChainCursor, KeeperStoreKeys, Upload } from './store-state.ts';
+import type { ChainCursor, KeeperStoreKeys, Upload } from './remote-store-state.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;

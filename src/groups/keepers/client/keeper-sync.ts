@@ -19,7 +19,7 @@ import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_SUMMARY_BYTES, PART_BYTES } from '../server/wire.ts';
 import type { ChainState, KeeperStoreState } from '../server/wire.ts';
-import { readItem, writeItem } from './chain.ts';
+import { readItem, writeItem } from './chain-format.ts';
 import { ChainCursors } from './chain-cursors.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
@@ -45,8 +45,8 @@ import {
   stateOf,
   summaryAfter,
   WELL_MS,
-} from './store-state.ts';
-import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './store-state.ts';
+} from './remote-store-state.ts';
+import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 
 /** The most friends that store one group (our choice: one may be offline for days). */

@@ -1,12 +1,12 @@
 /**
- * Finds the messages in a delta of the message log (`replicas.ts` has its format), and overwrites their content with
- * zeros.
+ * Finds the messages in a delta of the message log (`built-in-replicas.ts` has its format), and overwrites their
+ * content with zeros.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { encodePayload } from '../../../marks/payload.ts';
-import { DETACHED_MESSAGES } from '../../messages/erasure/detached-messages.ts';
-import { idOf } from '../../messages/log.ts';
-import type { Entry } from '../../messages/log.ts';
+import { DETACHED_MESSAGES } from '../../messages/erasure/detached-content-format.ts';
+import { idOf } from '../../messages/message-log.ts';
+import type { Entry } from '../../messages/message-log.ts';
 import { AUTHOR_BYTES, headerOf } from '../../keys/group-crypto.ts';
 import { listOf } from '../../messages/wire.ts';
 

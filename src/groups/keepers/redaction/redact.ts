@@ -6,11 +6,11 @@ import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperLinks } from '../client/keeper-links.ts';
 import { REPLACE } from '../server/wire.ts';
-import { readItem } from '../client/chain.ts';
+import { readItem } from '../client/chain-format.ts';
 import { chainWith } from '../../keys/keeper-store-keys.ts';
 import { blanked } from './delta-blanking.ts';
-import { openOwn, sealOwn } from './own-items.ts';
-import type { OwnItem } from './own-items.ts';
+import { openOwn, sealOwn } from './own-item-encryption.ts';
+import type { OwnItem } from './own-item-encryption.ts';
 import type { Redacted, Redaction } from './upload-index.ts';
 
 type Links = Pick<KeeperLinks, 'read' | 'poke'>;

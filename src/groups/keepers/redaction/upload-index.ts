@@ -8,11 +8,11 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { TokenBucket } from '../../../base/util/token-bucket.ts';
-import { idOf } from '../../messages/log.ts';
+import { idOf } from '../../messages/message-log.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
-import type { Upload } from '../client/store-state.ts';
+import type { Upload } from '../client/remote-store-state.ts';
 import { erasableIn } from './delta-blanking.ts';
-import { sealOwn } from './own-items.ts';
+import { sealOwn } from './own-item-encryption.ts';
 
 /**
  * The key prefix of each saved {@link Span}, an entry of the index of this device's uploads. A store id and the span's

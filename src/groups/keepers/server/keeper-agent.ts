@@ -8,7 +8,7 @@ import type { Agent, Bowl, Effect } from '../../../base/agent.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { Mailboxes } from './mailboxes.ts';
 import type { MailboxLimits, StoredMailboxItem } from './mailboxes.ts';
 import { KeeperStores } from './keeper-stores.ts';

@@ -6,7 +6,7 @@
  * against their share of the quota.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { maxBy, ofLargestOwner } from '../../../base/util/largest-owner.ts';
+import { maxBy, ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import { FILE_CHAIN } from './wire.ts';
 import type { ChainState, Put, KeeperStoreState } from './wire.ts';
 

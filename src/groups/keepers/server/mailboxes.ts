@@ -7,7 +7,7 @@
  * to whom it has posted most, so each recipient retains the sender's newest item.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { ofLargestOwner } from '../../../base/util/largest-owner.ts';
+import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import type { KeeperWrite } from './keeper-stores.ts';
 
 export interface MailboxLimits {

@@ -5,7 +5,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-agents.ts';
-import { KeeperStoreLinks } from '../client/store-links.ts';
+import { KeeperStoreLinks } from '../client/keeper-store-client.ts';
 import { DROP, MEMBERS } from './wire.ts';
 
 /** Access to the agents of this node. */

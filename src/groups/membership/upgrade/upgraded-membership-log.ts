@@ -8,11 +8,11 @@ import { V1Roster } from '../v1/v1-roster.ts';
 import type { SignedV1Statement } from '../v1/v1-roster.ts';
 import { bodyOf, shortHash } from '../../keys/group-crypto.ts';
 import { decodeV2Statement } from '../v2/statement-wire.ts';
-import type { SignedStatement } from '../statements.ts';
+import type { SignedStatement } from '../statement-types.ts';
 import { V3MembershipLog } from '../v3/v3-membership-log.ts';
 import { decodeV3Statement } from '../v3/statement-wire.ts';
 import { decodeV1Statement } from '../v1/statement-wire.ts';
-import { translated } from './translation.ts';
+import { translated } from './translation-to-v3.ts';
 
 export class UpgradedMembershipLog extends V3MembershipLog {
   #v1: V1Roster = new V1Roster(this.roster.creator);

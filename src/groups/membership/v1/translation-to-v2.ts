@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { V1Grant, V1Removal, V1Roster, SignedV1Statement } from './v1-roster.ts';
-import type { SignedStatement } from '../statements.ts';
+import type { SignedStatement } from '../statement-types.ts';
 
 export interface TranslatedV1 {
   readonly statements: readonly SignedStatement[];

@@ -9,7 +9,7 @@
  *   - A device that left or was removed can be admitted again.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { v1NameOf } from '../../../marks/v1-display-names.ts';
 import type { Member } from '../membership-log.ts';
 

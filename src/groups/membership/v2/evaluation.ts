@@ -18,8 +18,8 @@ import type { Claim } from '../conflict-resolution.ts';
 import { personAt } from '../membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from '../membership-state.ts';
 import { StatementIndex } from './statement-index.ts';
-import { byAge, CREATION } from '../statements.ts';
-import type { SignedStatement } from '../statements.ts';
+import { byAge, CREATION } from '../statement-types.ts';
+import type { SignedStatement } from '../statement-types.ts';
 
 /** The most grants that have not ended: in a group, and among those that one person has signed (our choice). */
 export const MAX_DEVICES = 256;

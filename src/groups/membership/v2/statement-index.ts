@@ -3,8 +3,8 @@
  * Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION, QUOTAS } from '../statements.ts';
-import type { Add, Removal, SignedStatement } from '../statements.ts';
+import { byAge, CREATION, QUOTAS } from '../statement-types.ts';
+import type { Add, Removal, SignedStatement } from '../statement-types.ts';
 
 export class StatementIndex {
   readonly #all: ReadonlyMap<string, SignedStatement>;

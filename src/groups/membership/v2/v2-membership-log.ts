@@ -9,7 +9,7 @@ import { BaseMembershipLog } from '../base-membership-log.ts';
 import { decodeV1Statement } from '../v1/statement-wire.ts';
 import { shortHash } from '../../keys/group-crypto.ts';
 import { decodeV2Statement } from './statement-wire.ts';
-import type { SignedStatement, Statement } from '../statements.ts';
+import type { SignedStatement, Statement } from '../statement-types.ts';
 
 export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements MembershipLog {
   /** The v1 statements. Empty unless the group was upgraded from v1. */

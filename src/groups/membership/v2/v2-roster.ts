@@ -8,8 +8,8 @@ import { personAt } from '../membership-state.ts';
 import type { EvaluatedGrant } from '../membership-state.ts';
 import { hasRoom, evaluateV2 } from './evaluation.ts';
 import { StatementIndex } from './statement-index.ts';
-import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statements.ts';
-import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statements.ts';
+import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
+import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';
 
 /**
  * The share of a device's removal quota that is reserved for its user (our choice). The device automatically confirms

@@ -1,5 +1,5 @@
 /** Decides who may sign what, given the roles (docs/protocol/membership.md, "Authority"). Sans-I/O. */
-import type { Add, InvitePolicy, Removal, Restriction, SignedStatement } from '../statements.ts';
+import type { Add, InvitePolicy, Removal, Restriction, SignedStatement } from '../statement-types.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /** The owner, the admins and the invite policy, as a succession and the charters of its reign set them. */

@@ -2,7 +2,7 @@
  * Drafts charters and successions so that new roles have no retroactive effect (docs/protocol/membership.md, "Rules for
  * signing"). Sans-I/O.
  */
-import type { Charter, SignedStatement, Succession } from '../statements.ts';
+import type { Charter, SignedStatement, Succession } from '../statement-types.ts';
 import type { RoleTerms } from './authority.ts';
 import { V3State } from './evaluation.ts';
 import { GrantTree } from './grant-tree.ts';

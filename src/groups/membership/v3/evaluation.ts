@@ -7,12 +7,12 @@
 import type { MemberRole } from '../membership-log.ts';
 import { lastOf } from '../membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from '../membership-state.ts';
-import { CREATION } from '../statements.ts';
-import type { Charter, Release, Removal, Restriction, SignedStatement, Succession } from '../statements.ts';
+import { CREATION } from '../statement-types.ts';
+import type { Charter, Release, Removal, Restriction, SignedStatement, Succession } from '../statement-types.ts';
 import { Authority } from './authority.ts';
 import { byId } from './grant-tree.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
-import { isRemoval, kindOf, retainedOf, standingOf } from './evaluation-turn.ts';
+import { isRemoval, kindOf, retainedOf, standingOf } from './per-person-evaluation.ts';
 
 /**
  * The most `add` statements that count, including ended grants. Nodes that follow the protocol stop inviting at half

@@ -3,11 +3,11 @@
  * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Sans-I/O.
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import type { SignedStatement } from '../statements.ts';
+import type { SignedStatement } from '../statement-types.ts';
 import type { V3State } from './evaluation.ts';
 import { groupBy } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
-import { isForgettable, isRemoval } from './evaluation-turn.ts';
+import { isForgettable, isRemoval } from './per-person-evaluation.ts';
 
 /**
  * The most former members whose messages one device keeps valid. In a group with {@link MANY_GRANTS} grants or more,

@@ -3,8 +3,8 @@
  * people"). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION } from '../statements.ts';
-import type { Add, Removal, SignedStatement } from '../statements.ts';
+import { byAge, CREATION } from '../statement-types.ts';
+import type { Add, Removal, SignedStatement } from '../statement-types.ts';
 
 export class GrantNode {
   /** The id of the grant's `add`, or {@link CREATION}. */

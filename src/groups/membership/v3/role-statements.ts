@@ -5,16 +5,16 @@
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { MembershipLog, MemberRole } from '../membership-log.ts';
-import type { InvitePolicy, Statement } from '../statements.ts';
+import type { InvitePolicy, Statement } from '../statement-types.ts';
 import type { RoleTerms } from './authority.ts';
 import type { V3State } from './evaluation.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
-import { V3Roles } from './roles.ts';
-import type { LastOf } from './roles.ts';
+import { V3Roles } from './v3-role-view.ts';
+import type { LastOf } from './v3-role-view.ts';
 import { bodyFor } from './statement-wire.ts';
 import { withTerms } from './charters.ts';
-import { kindOf, QUOTAS } from './evaluation-turn.ts';
+import { kindOf, QUOTAS } from './per-person-evaluation.ts';
 
 export class RoleStatements {
   readonly #roles: V3Roles;

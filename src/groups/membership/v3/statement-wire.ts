@@ -4,11 +4,11 @@ import { primitives } from '../../../base/crypto/index.ts';
 import { ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { isPersonName } from '../../../marks/names.ts';
+import { isPersonName } from '../../../marks/name-validation.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import { authorOf, bodyOf } from '../../keys/group-crypto.ts';
-import { CREATION } from '../statements.ts';
-import type { SignedStatement, Statement } from '../statements.ts';
+import { CREATION } from '../statement-types.ts';
+import type { SignedStatement, Statement } from '../statement-types.ts';
 
 const MAX_BYTES: number = 128 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;

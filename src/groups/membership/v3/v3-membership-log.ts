@@ -3,10 +3,10 @@ import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
 import { BaseMembershipLog } from '../base-membership-log.ts';
-import { CREATION } from '../statements.ts';
-import type { Statement } from '../statements.ts';
+import { CREATION } from '../statement-types.ts';
+import type { Statement } from '../statement-types.ts';
 import { V3Roster } from './v3-roster.ts';
-import { V3Roles } from './roles.ts';
+import { V3Roles } from './v3-role-view.ts';
 import { bodyFor, decodeV3Statement } from './statement-wire.ts';
 
 /** The largest statement that fits a sealed box beside a secret, in bytes. */

@@ -5,18 +5,18 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { lineOf } from '../../keys/key-access.ts';
 import type { KeyRules } from '../../keys/key-access.ts';
-import { RANKS } from '../people.ts';
+import { RANKS } from '../devices-by-person.ts';
 import { BaseRoster } from '../base-roster.ts';
 import { lastOf } from '../membership-state.ts';
 import type { EvaluatedGrant } from '../membership-state.ts';
-import { CREATION, MAX_REPLACED } from '../statements.ts';
-import type { Add, Forget, NewSecret, ProfileStatement, Removal, SignedStatement } from '../statements.ts';
+import { CREATION, MAX_REPLACED } from '../statement-types.ts';
+import type { Add, Forget, NewSecret, ProfileStatement, Removal, SignedStatement } from '../statement-types.ts';
 import { MAX_CLAIMS, MAX_GRANTS, V3State } from './evaluation.ts';
 import { keepsToForget } from './garbage-collection.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
-import { evaluateFrom, recordedReign } from './reigns.ts';
-import { kindOf, QUOTAS } from './evaluation-turn.ts';
+import { evaluateFrom, recordedReign } from './owner-succession.ts';
+import { kindOf, QUOTAS } from './per-person-evaluation.ts';
 
 /** A node admits nobody once the group has this many grants that have not ended (our choice, as in v2). */
 const MAX_OPEN = 256;

@@ -1,6 +1,6 @@
 /**
  * Erases the content of messages that were taken back, whether the message or its take-back arrives first.
- * `message-store.ts` stores the result, and `take-backs.ts` has the rule.
+ * `message-store.ts` stores the result, and `take-back-coverage.ts` has the rule.
  *
  * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
  * take-back that other members accept. An entry that loses its proof becomes a gap again, so no member offers an entry
@@ -9,15 +9,15 @@
 import { attachmentsIn } from '../../files/attachment.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
-import { idOf, isTakeBack } from '../log.ts';
-import type { Entry, MessageLog } from '../log.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
+import { idOf, isTakeBack } from '../message-log.ts';
+import type { Entry, MessageLog } from '../message-log.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
 import { APP_VALUES, ERASED_FILES } from '../../core/saved-group.ts';
 import { headerOf } from '../../keys/group-crypto.ts';
-import { erased } from './detached-messages.ts';
-import { isSamePerson, TakeBacks } from './take-backs.ts';
+import { erased } from './detached-content-format.ts';
+import { isSamePerson, TakeBacks } from './take-back-coverage.ts';
 
 /**
  * The database key of an index, by author, of the entries that are or carry a take-back. With it, opening a group need
@@ -208,8 +208,8 @@ export class Eraser {
 
   #erase(entry: Entry, takeBack: Entry): void {
     const rest = erased(entry, takeBack);
-    // The hashes and encryption keys of the attachments are saved, because `taken-back-files.ts` needs them to delete
-    // the files, here and at keepers, after this commit.
+    // The hashes and encryption keys of the attachments are saved, because `file-garbage-collector.ts` needs them to
+    // delete the files, here and at keepers, after this commit.
     const files = attachmentsIn(entry.data).map(({ file, key }) => ({ file, key, name: '', type: '' }));
     const isVoid = this.#port.members.roles?.isVoid(entry.author, entry.number) === true;
     if (files.length > 0 && !isVoid) this.#port.save(filesKey(entry), files);

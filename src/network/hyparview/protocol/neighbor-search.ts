@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { backoff } from '../../../base/util/backoff.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { Random } from '../../../base/random.ts';
 import { MAX_CONTACTS } from '../config.ts';
 import type { OverlayConfig } from '../config.ts';

@@ -3,7 +3,7 @@
  * views stay bounded and disjoint, and never contain this node. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { Random } from '../../../base/random.ts';
 import { MAX_CONTACTS } from '../config.ts';
 import type { OverlayConfig } from '../config.ts';

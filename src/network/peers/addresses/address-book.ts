@@ -3,12 +3,12 @@
  * members. It lives in memory; address-manager.ts persists it.
  */
 import * as z from 'zod/mini';
-import { ofLargestOwner } from '../../../base/util/largest-owner.ts';
+import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { decodePayload, encodePayload } from '../../../marks/payload.ts';
 import { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import { MAX_ADDRESS_LENGTH, parseAddress } from '../../../transport/address/address.ts';

@@ -7,7 +7,7 @@ import { lazily } from '../../../base/util/lazy-import.ts';
 import type { Store } from '../../../store/store.ts';
 import { isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
-import { mayBeFirewalled, localAddresses, withoutRedundantIpv4 } from './local-addresses.ts';
+import { mayBeFirewalled, localAddresses, withoutRedundantIpv4 } from './wildcard-address-expansion.ts';
 import { reachOf } from './reachability.ts';
 import type { Reach } from './reachability.ts';
 import type { PortMappings } from './port-mappings.ts';

@@ -3,7 +3,7 @@
  * signature costs more than all other work on a message.
  */
 import { Buffer } from '#platform';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { MAX_RECORD_BYTES, readAddressRecord, untimelyReason } from './address-record.ts';
 import type { AddressRecord, ReadRecord } from './address-record.ts';
 

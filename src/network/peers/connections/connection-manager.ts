@@ -22,8 +22,8 @@ import { backoff } from '../../../base/util/backoff.ts';
 import { jittered, sample } from '../../hyparview/random-choice.ts';
 import type { PalsEvent } from '../../../pals/core/types.ts';
 import type { Random } from '../../../base/random.ts';
-import { CROWDED } from '../../../transport/link-core/events.ts';
-import type { LinkNeed } from '../../../transport/link-core/events.ts';
+import { CROWDED } from '../../../transport/link-core/inputs-and-effects.ts';
+import type { LinkNeed } from '../../../transport/link-core/inputs-and-effects.ts';
 import { STABLE_MS } from '../../../transport/link-core/duplicate-connections.ts';
 import type {
   DialTarget,
@@ -33,7 +33,7 @@ import type {
   ConnectionInput,
   ConnectionManagerOptions,
   LinkReason,
-} from './peer-state.ts';
+} from './connection-manager-types.ts';
 
 /** The least time between two redials that a peer triggers by changing its addresses (our choice). */
 const ADDRESS_REDIAL_MS = 10_000;

@@ -1,6 +1,6 @@
 /** A pal's link state and next planned connection attempt, for status output. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
-import type { PeerState, NextAction } from './peer-state.ts';
+import type { PeerState, NextAction } from './connection-manager-types.ts';
 
 export interface PalLinkStatus {
   readonly peer: PeerId;

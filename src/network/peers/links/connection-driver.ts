@@ -9,7 +9,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
 import type { Listening } from '../../../transport/transport.ts';
-import type { ConnectionEffect, ConnectionInput } from '../connections/peer-state.ts';
+import type { ConnectionEffect, ConnectionInput } from '../connections/connection-manager-types.ts';
 import type { ConnectionManager } from '../connections/connection-manager.ts';
 
 /** How long an invite waits for this node's first relay address. */

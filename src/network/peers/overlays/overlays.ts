@@ -9,19 +9,19 @@ import { topicOf } from '../../../runtime/host/open-broadcasts.ts';
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { lazily } from '../../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { OverlayChoice } from '../../hyparview/config.ts';
 import type { OverlayContact, OverlayMessage, OverlayRole } from '../../hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
-import { FIRST_VERSION } from '../../../transport/channel/hello.ts';
+import { FIRST_VERSION } from '../../../transport/channel/version-negotiation.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
 import type { AddressManager } from '../addresses/address-manager.ts';
-import type { NodeEvents } from '../events.ts';
+import type { NodeEvents } from '../node-events.ts';
 import { connectPeer } from '../links/connect-peer.ts';
 import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';
-import type { TopicNames } from '../wire/topic-names.ts';
+import type { TopicNames } from '../wire/blinded-topic-names.ts';
 import {
   checkedContacts,
   checkedOverlay,

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { INTRODUCE_MS, Introductions, PROBE_STRANGER_MS } from '../../hyparview/contacts/introductions.ts';
 import type { OverlayContact } from '../../hyparview/messages.ts';
 

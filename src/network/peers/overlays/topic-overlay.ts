@@ -5,7 +5,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import { assertNever } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS, overlayConfig } from '../../hyparview/config.ts';
 import type { OverlayChoice } from '../../hyparview/config.ts';
 import {

@@ -1,6 +1,6 @@
 /** Writes the facts and rumors of a remote subscription to the subscriber's link, and reports backpressure. */
 import type { OutgoingFact } from '../../../runtime/host/subscriptions/outgoing-fact.ts';
-import type { FactSink, Unsent } from '../../../runtime/host/subscriptions/subscriber.ts';
+import type { FactSink, Unsent } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { encodeMessage, factHead, rumorsHead } from './messages.ts';
 

@@ -7,7 +7,7 @@ import { Buffer } from '#platform';
 import { ID_BYTES } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { TextCache } from '../../../marks/text-cache.ts';
-import { MAX_NAME_BYTES } from '../../../marks/names.ts';
+import { MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
 /**
@@ -16,8 +16,8 @@ import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
  */
 export type NodeMessage =
   /**
-   * Subscribes to a path of the receiver's agent. `topic` is the agent's blinded topic name (topic-names.ts). Answered
-   * by WatchAck.
+   * Subscribes to a path of the receiver's agent. `topic` is the agent's blinded topic name (blinded-topic-names.ts).
+   * Answered by WatchAck.
    */
   | { readonly type: 'Watch'; readonly sub: number; readonly topic: string; readonly path: string }
   /** The answer to a Watch. `refused` is "" when accepted. */

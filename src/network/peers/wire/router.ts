@@ -5,20 +5,20 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import { FactBacklog } from '../../../runtime/host/subscriptions/backlog.ts';
-import { Subscriber } from '../../../runtime/host/subscriptions/subscriber.ts';
+import { FactBacklog } from '../../../runtime/host/subscriptions/fact-backlog.ts';
+import { Subscriber } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { RemoteWatch, Watcher } from '../../../runtime/broadcast/remote-agents.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import { Barriers } from './barriers.ts';
+import { Barriers } from './flush-barriers.ts';
 import { FactWriter } from './fact-writer.ts';
 import type { LinkSender } from './fact-writer.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from './messages.ts';
 import type { NodeMessage } from './messages.ts';
 import { PeerSession } from './session.ts';
 import type { OutgoingPoke, WatchMessage } from './session.ts';
-import type { TopicNames } from './topic-names.ts';
+import type { TopicNames } from './blinded-topic-names.ts';
 
 export interface MessageRouterPort {
   readonly links: LinkSender;

@@ -1,7 +1,7 @@
 /** The open watches, pokes and barriers between this node and one peer. State only; router.ts has the logic. */
 import type { HearsayError } from '../../../base/errors.ts';
-import type { FactBacklog } from '../../../runtime/host/subscriptions/backlog.ts';
-import type { Subscriber } from '../../../runtime/host/subscriptions/subscriber.ts';
+import type { FactBacklog } from '../../../runtime/host/subscriptions/fact-backlog.ts';
+import type { Subscriber } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { Watcher } from '../../../runtime/broadcast/remote-agents.ts';
 import type { NodeMessage } from './messages.ts';
 

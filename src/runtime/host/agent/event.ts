@@ -5,7 +5,7 @@ import { refuse } from '../../../base/agent.ts';
 import type { Agent, Bowl, Effects, Emission, MarkedData, ReadRumor, Sign } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Transaction } from '../state/transaction.ts';
-import type { Subscriber } from '../subscriptions/subscriber.ts';
+import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import type { Watch } from '../subscriptions/watches.ts';
 
 /** Called once, when the event is committed, refused or failed. */

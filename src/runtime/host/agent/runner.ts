@@ -12,23 +12,23 @@ import type {
   ReadRumor,
   Report,
 } from '../../../base/agent.ts';
-import { isPromise, isStream } from '../../../base/handler-results.ts';
-import type { Stream } from '../../../base/handler-results.ts';
+import { isPromise, isStream } from '../../../base/handler-result-guards.ts';
+import type { Stream } from '../../../base/handler-result-guards.ts';
 import type { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { SavedAgent } from '../../../store/store.ts';
 import { AgentState } from '../state/agent-state.ts';
 import { NOTHING } from '../state/transaction.ts';
 import type { OutgoingEffect, Transaction } from '../state/transaction.ts';
-import type { Subscriber } from '../subscriptions/subscriber.ts';
+import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import { Bowls } from './bowls.ts';
 import type { BowlsPort } from './bowls.ts';
 import { agentFailed, notRunning, overloaded, tooSlow } from './errors.ts';
 import { handlerOf, callHandler, subscriberOf } from './event.ts';
 import type { AgentInput, EventCallback, EndedEvent } from './event.ts';
 import { EventQueue } from './event-queue.ts';
-import { Pause } from './pause.ts';
-import { Streams } from './streams.ts';
+import { Pause } from './event-queue-pause.ts';
+import { Streams } from './handler-observables.ts';
 
 /** The runner's callbacks into the host. All are synchronous, and only `publish` may throw. */
 export interface RunnerPort extends BowlsPort {

@@ -1,6 +1,6 @@
 /** Remembers subscribers whose link broke with rumors unacknowledged, so that closing can report them. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 
 /** How long a disconnected subscriber is remembered, in ms, and the most that are remembered at once (our choice). */
 const RECENT_MS = 60_000;

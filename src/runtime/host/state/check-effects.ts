@@ -3,12 +3,12 @@
  */
 import { Buffer } from '#platform';
 import type { Deferred, Effect, Emission } from '../../../base/agent.ts';
-import { listOf } from '../../../base/handler-results.ts';
+import { listOf } from '../../../base/handler-result-guards.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { isPeerId, isRumorId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { MAX_HOPS } from '../../../base/limits.ts';
-import { MAX_NAME_BYTES } from '../../../marks/names.ts';
+import { MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
 /** The longest timer, in ms: Node's own limit. */

@@ -6,15 +6,15 @@ import type { Observable } from 'rxjs';
 import type { HearsayError } from '../../../base/errors.ts';
 import type { GroupEvent, Message, Person } from '../../../groups/group.ts';
 import { namesOthers } from '../../../groups/invites/any-member/link-format.ts';
-import { enter } from '../../../node/control/chat-group.ts';
+import { enter } from '../../../node/control/chat-group-access.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
-import type { ChatGroup, ChatInvite, ChatUpdate, ChatPeople } from '../../../node/control/chat-group.ts';
+import type { ChatGroup, ChatInvite, ChatUpdate, ChatPeople } from '../../../node/control/chat-group-access.ts';
 import { createNode } from '../../../node/create-node.ts';
 import { allFriendsText, eventText } from '../../web/group-texts.ts';
 import { HOME } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
-import { inBrowser, listenOptions, pageForFriends } from '../listen.ts';
+import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
 import { saveName, readName } from '../display-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print, printable, styled } from '../terminal.ts';
@@ -23,7 +23,7 @@ import { encodingWarning, expectWholeLine } from '../text-input.ts';
 import { ReceivedFiles, textOf } from './received-files.ts';
 import { MemberCommands } from './member-commands.ts';
 import { ROLE_COMMANDS, RoleCommands } from './role-commands.ts';
-import { Screen } from './screen.ts';
+import { Screen } from './line-editor.ts';
 import { formatTime } from './format-time.ts';
 
 export interface ChatOptions extends CommonOptions {

@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { checkBackup } from '../../../groups/devices/backup/backup-file.ts';
 import type { Backup } from '../../../groups/devices/backup/backup.ts';
-import type { Me } from '../../../groups/devices/me.ts';
+import type { Me } from '../../../groups/devices/me-types.ts';
 import type { ControlRequest } from '../../../node/control/protocol.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
@@ -17,11 +17,11 @@ import type { CommonOptions } from '../arguments.ts';
 import { formatTime } from '../chat/format-time.ts';
 import { ask, isRunning, startCommandFor } from '../control-client.ts';
 import { saveName, readName } from '../display-name.ts';
-import { writeNewFile } from '../new-file.ts';
+import { writeNewFile } from '../create-private-file.ts';
 import { line, note, print, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 import { textStream } from '../text-input.ts';
-import { idOf } from './node.ts';
+import { idOf } from './id-status-peers.ts';
 
 /** The number of words in a backup's passphrase. */
 const WORDS = 6;

@@ -12,7 +12,7 @@ import type { LinkAnswer, DeviceLinkUpdate } from '../../../node/control/device-
 import { hostOption, homeDirOption, jsonOption, portOption } from '../arguments.ts';
 import type { CommonOptions } from '../arguments.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
-import { inBrowser, listenOptions, pageForFriends } from '../listen.ts';
+import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
 import { saveName, readName } from '../display-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';

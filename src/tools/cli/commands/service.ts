@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
 import { expectPersonName } from '../../../node/options.ts';
 import { hostOption, parseNumber } from '../arguments.ts';
-import { isPort, listenOptions, MAX_PORT } from '../listen.ts';
+import { isPort, listenOptions, MAX_PORT } from '../listen-options.ts';
 import { line, note } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 

@@ -22,7 +22,7 @@ export function addStore(program: Command, terminal: Terminal): void {
     .description('print the schema, counts, sizes and any damage as JSON, even while the node is running')
     .addOption(homeDirOption())
     .action(async ({ dir }: CommonOptions) => {
-      const { inspectStore } = await import('../../../store/database/inspect.ts');
+      const { inspectStore } = await import('../../../store/database/database-statistics.ts');
       line(terminal, plainJson(await inspectStore(dir), 2));
     });
 
@@ -37,14 +37,14 @@ export function addStore(program: Command, terminal: Terminal): void {
       .requiredOption('-t, --topic <name>', "the agent's topic");
   add('export', 'print the list as JSON, one id per line; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
-      const { exportSeen } = await import('../../../store/seen/seen-transfer.ts');
+      const { exportSeen } = await import('../../../store/seen/seen-export-import.ts');
       // `pipeline` applies backpressure from a slow reader. There may be a million lines.
       await pipeline(exportSeen(dir, topic), withNewlines, terminal.output, { end: false });
     },
   );
   add('import', 'add the output of `export`, read from standard input; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
-      const { importSeen } = await import('../../../store/seen/seen-transfer.ts');
+      const { importSeen } = await import('../../../store/seen/seen-export-import.ts');
       line(terminal, `${await importSeen(dir, topic, linesOf(terminal))} ids`);
     },
   );

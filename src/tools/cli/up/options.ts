@@ -10,10 +10,10 @@ import { wsTransport } from '../../../transport/ws/ws.ts';
 import { friendPage } from '../../web/server/friend-page.ts';
 import { DEFAULT_CHAT } from '../../web/default-chat.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
-import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen.ts';
+import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen-options.ts';
 import { readName } from '../display-name.ts';
 import { passwordOf, textOf } from '../text-input.ts';
-import { MAX_PERIOD_S } from './settings.ts';
+import { MAX_PERIOD_S } from './settings-agent.ts';
 
 export interface UpOptions {
   readonly port: number;

@@ -15,7 +15,7 @@ import { CONNECT_LIST, friendName } from '../../../node/control/friend-name.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { Node } from '../../../node/node.ts';
-import { gossiper, textOf } from '../../../node/topics/gossiper.ts';
+import { gossiper, textOf } from '../../../node/topics/text-line-agent.ts';
 import type { TopicMarks } from '../../../node/topics/message.ts';
 import { ask } from '../control-client.ts';
 import { saveName } from '../display-name.ts';
@@ -23,14 +23,14 @@ import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 import { encodingWarning, expectWholeLine, textStream } from '../text-input.ts';
-import { openInBrowser } from './browser.ts';
+import { openInBrowser } from './open-browser.ts';
 import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
 import type { UpOptions } from './options.ts';
 import { randomMessage } from './random-message.ts';
 import { UpReport } from './report.ts';
-import { settingsAgent } from './settings.ts';
-import type { PeerLists, UpSettings } from './settings.ts';
+import { settingsAgent } from './settings-agent.ts';
+import type { PeerLists, UpSettings } from './settings-agent.ts';
 
 /** The default seconds between random messages, as in p2pgossip, the command that `hearsay up` replaces. */
 const DEFAULT_PERIOD_S = 5;

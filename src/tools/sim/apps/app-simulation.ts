@@ -9,11 +9,11 @@ import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { Random } from '../../../base/random.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import { expectShare } from '../option-checks.ts';
-import type { FriendGraph } from '../gossip/graphs.ts';
+import type { FriendGraph } from '../gossip/friend-graph-models.ts';
 import { randomLatency } from '../gossip/latencies.ts';
 import { DeliveryLog } from './delivery-log.ts';
 import type { MessageSource, MessageDelivery } from './delivery-log.ts';
-import type { SimulateAppOptions, Simulation } from './simulation.ts';
+import type { SimulateAppOptions, Simulation } from './simulation-types.ts';
 import { VirtualTime } from './virtual-time.ts';
 import { SimulatedLinks, LinkNetwork } from './simulated-links.ts';
 

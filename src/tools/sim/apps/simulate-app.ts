@@ -4,11 +4,11 @@ import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
 import { expectOneOf, expectInteger } from '../option-checks.ts';
-import { GRAPH_NAMES } from '../gossip/graphs.ts';
-import type { FriendGraph } from '../gossip/graphs.ts';
+import { GRAPH_NAMES } from '../gossip/friend-graph-models.ts';
+import type { FriendGraph } from '../gossip/friend-graph-models.ts';
 import { palsOf } from '../scenarios/gossip-setup.ts';
 import type { MessageSource } from './delivery-log.ts';
-import type { SimulateAppOptions, Simulation } from './simulation.ts';
+import type { SimulateAppOptions, Simulation } from './simulation-types.ts';
 
 const DEFAULT_PEOPLE = 100;
 const DEFAULT_FRIENDS = 8;

@@ -4,8 +4,8 @@
  * (Dandelion++). Sans-I/O.
  */
 import type { Random } from '../../../base/random.ts';
-import type { NodeIndex } from '../nodes.ts';
-import type { FriendGraph } from './graphs.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
+import type { FriendGraph } from './friend-graph-models.ts';
 import type { SimulatedRumor } from './simulated-rumor.ts';
 
 export interface Adversary {

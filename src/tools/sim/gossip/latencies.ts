@@ -1,7 +1,7 @@
 /** A latency model for the links between people: log-normal, and fixed for each pair. Sans-I/O. */
 import { mix32 } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import type { NodeIndex } from '../nodes.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
 
 /** The one-way latency between two nodes, in ms. It is symmetric. */
 export type Latency = (a: NodeIndex, b: NodeIndex) => number;

@@ -4,12 +4,12 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
-import type { ConnectionEffect, ConnectionInput } from '../../../network/peers/connections/peer-state.ts';
+import type { ConnectionEffect, ConnectionInput } from '../../../network/peers/connections/connection-manager-types.ts';
 import { ConnectionManager } from '../../../network/peers/connections/connection-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { DiscreteEventQueue } from '../event-queue.ts';
-import type { NodeIndex } from '../nodes.ts';
-import type { FriendGraph } from './graphs.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
+import type { FriendGraph } from './friend-graph-models.ts';
 
 /** The duration of each of a reservation's three steps: request, reply and connection. */
 const LATENCY_MS = 50;

@@ -1,7 +1,7 @@
 /** One simulated rumor, with the record of its propagation. Sans-I/O. */
 import { HALF_ID_BYTES } from '../../../base/ids.ts';
 import type { RumorId } from '../../../base/ids.ts';
-import type { NodeIndex } from '../nodes.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
 
 export interface RumorHop {
   readonly from: NodeIndex;

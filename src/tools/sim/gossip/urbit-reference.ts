@@ -6,7 +6,7 @@ import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import { KnownPeers } from '../../../wrapper/core/known-peers.ts';
-import type { GossipEffect, Input, Timer } from '../../../wrapper/core/messages.ts';
+import type { GossipEffect, Input, Timer } from '../../../wrapper/core/inputs-and-effects.ts';
 import type { SimulatedRumor } from './simulated-rumor.ts';
 
 type Effect = GossipEffect<SimulatedRumor>;

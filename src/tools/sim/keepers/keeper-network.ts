@@ -4,7 +4,7 @@
  */
 import { assert } from '../../../base/errors.ts';
 import { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
-import type { ChainCursor, KeeperStoreKeys } from '../../../groups/keepers/client/store-state.ts';
+import type { ChainCursor, KeeperStoreKeys } from '../../../groups/keepers/client/remote-store-state.ts';
 import type { Replica } from '../../../groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { KeeperStores } from '../../../groups/keepers/server/keeper-stores.ts';

@@ -1,5 +1,5 @@
 /** A keeper codec without cryptography, whose output is about as long as real ciphertext. Sans-I/O. */
-import type { ChainKeys, KeeperStoreKeys } from '../../../groups/keepers/client/store-state.ts';
+import type { ChainKeys, KeeperStoreKeys } from '../../../groups/keepers/client/remote-store-state.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { KeeperCodec } from './keeper-network.ts';

@@ -5,11 +5,11 @@
 import { primitives } from '../../../base/crypto/index.ts';
 import * as earlierRules from '../../../groups/membership/legacy-rules-chunk.ts';
 import { GroupCore } from '../../../groups/core/group-core.ts';
-import type { KeeperRequest } from '../../../groups/keepers/client/group-keepers.ts';
+import type { KeeperRequest } from '../../../groups/keepers/client/keeper-selection.ts';
 import * as keeperCode from '../../../groups/keepers/client/keeper-chunk.ts';
 import type { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
 import type { EventOutcome } from '../../../groups/core/event-outcome.ts';
-import { provideLegacyRules } from '../../../groups/protocol.ts';
+import { provideLegacyRules } from '../../../groups/protocol-versions.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { hashOfItem } from '../../../groups/keepers/server/item-hash.ts';
 import { Mailboxes } from '../../../groups/keepers/server/mailboxes.ts';

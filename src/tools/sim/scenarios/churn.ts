@@ -3,7 +3,7 @@
  * as many join. Sans-I/O.
  */
 import { sample } from '../../../network/hyparview/random-choice.ts';
-import type { NodeIndex } from '../nodes.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
 import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-stats.ts';
 import { cycleMs, grownNetwork, joinThrough } from './common.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';

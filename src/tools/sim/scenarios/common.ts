@@ -1,8 +1,8 @@
 /** The options of all scenarios, and the HyParView overlay that most of them start with. Sans-I/O. */
 import { DEFAULT_OVERLAY_CONFIG } from '../../../network/hyparview/config.ts';
 import { addHonest } from '../honest-node.ts';
-import type { NodeIndex } from '../nodes.ts';
-import type { FriendGraph, GraphName } from '../gossip/graphs.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
+import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import { SimulatedNetwork } from '../simulated-network.ts';
 
 /** The options of all scenarios. Each scenario ignores those that it does not use. */

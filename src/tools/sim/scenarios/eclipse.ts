@@ -3,7 +3,7 @@
  */
 import type { OverlayContact } from '../../../network/hyparview/messages.ts';
 import { Attacker } from '../eclipse-attacker.ts';
-import type { NodeIndex } from '../nodes.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
 import { giantNodes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { cycleMs, grownNetwork, joinThrough } from './common.ts';

@@ -4,8 +4,8 @@
 import type { Random } from '../../../base/random.ts';
 import { gossipConfig, MAX_HOPS } from '../../../wrapper/config.ts';
 import type { GossipConfig, Whos } from '../../../wrapper/config.ts';
-import { combined, holmeKim, randomRegular, smallWorld } from '../gossip/graphs.ts';
-import type { FriendGraph, GraphName } from '../gossip/graphs.ts';
+import { combined, holmeKim, randomRegular, smallWorld } from '../gossip/friend-graph-models.ts';
+import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import { randomLatency } from '../gossip/latencies.ts';
 import { GossipNetwork } from '../gossip/gossip-network.ts';
 import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';

@@ -1,5 +1,5 @@
 /** `partition`: the network splits in half for a long time, and then heals. Sans-I/O. */
-import type { NodeIndex } from '../nodes.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
 import { componentSizes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { grownNetwork, runCycles } from './common.ts';

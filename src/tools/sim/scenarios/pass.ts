@@ -6,7 +6,7 @@ import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
-import type { NodeIndex } from '../nodes.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
 import { flood, graphOf } from '../graph-stats.ts';
 import {
   firstSuspect,

@@ -7,7 +7,7 @@ import { INTRODUCE_MS, Introductions, PROBE_STRANGER_MS } from '../../../network
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { OverlayInput } from '../../../network/hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
-import type { Actor, NodeIndex, SimulatedNode } from '../nodes.ts';
+import type { Actor, NodeIndex, SimulatedNode } from '../overlay-node-types.ts';
 import { componentSizes } from '../graph-stats.ts';
 import { HonestNode } from '../honest-node.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';

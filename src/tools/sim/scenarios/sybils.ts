@@ -4,7 +4,7 @@
  */
 import { FreeRiderDetector } from '../../../runtime/exchange/free-riders.ts';
 import type { Random } from '../../../base/random.ts';
-import type { NodeIndex } from '../nodes.ts';
+import type { NodeIndex } from '../overlay-node-types.ts';
 import { Heap } from '../heap.ts';
 import { Latencies } from '../latencies.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';

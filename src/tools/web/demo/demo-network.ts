@@ -6,12 +6,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { keepNewest } from '../../../base/util/keep-newest.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { gossiper } from '../../../node/topics/gossiper.ts';
-import { MemoryNetwork } from '../../../transport/memory.ts';
+import { gossiper } from '../../../node/topics/text-line-agent.ts';
+import { MemoryNetwork } from '../../../transport/memory-transport.ts';
 import { idStartOf } from '../app-observer.ts';
 import type { ShownApp } from '../app-observer.ts';
 import { NodeSource } from '../node-source.ts';

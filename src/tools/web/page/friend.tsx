@@ -11,7 +11,7 @@ import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { NodeOptions } from '../../../node/options.ts';
 import { parseInvite } from '../../../pals/invite-link.ts';
-import { gossiper } from '../../../node/topics/gossiper.ts';
+import { gossiper } from '../../../node/topics/text-line-agent.ts';
 import { MessageArchive } from '../message-archive.ts';
 import { DisplayNames } from '../display-names.ts';
 import { NodeSource } from '../node-source.ts';

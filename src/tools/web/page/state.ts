@@ -15,7 +15,7 @@ import type {
   MessageView,
   PersonView,
 } from '../page-protocol.ts';
-import { hopped, isHeld, reset, show, shown } from './graph/playback.ts';
+import { hopped, isHeld, reset, show, shown } from './graph/propagation-playback.ts';
 
 /**
  * The state of the page's connection to the node. `locked`: the access key is missing or wrong. `crowded`: the node

@@ -7,15 +7,15 @@ import type { App } from '../../../node/app.ts';
 import { PAGE } from '../../../node/control/control-port.ts';
 import type { PageAddress } from '../../../node/control/control-port.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import { gossiper } from '../../../node/topics/gossiper.ts';
+import { gossiper } from '../../../node/topics/text-line-agent.ts';
 import { MessageArchive } from '../message-archive.ts';
 import { pageFiles } from './static-files.ts';
 import type { ShownApp } from '../app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
 import { DisplayNames } from '../display-names.ts';
 import { NodeSource } from '../node-source.ts';
-import { KEY, pageAgent } from './page-agent.ts';
-import { serve } from './serve.ts';
+import { KEY, pageAgent } from './access-key-agent.ts';
+import { serve } from './page-server.ts';
 import { DemoSwitch } from '../demo-switch.ts';
 import { DEFAULT_CHAT } from '../default-chat.ts';
 

@@ -1,6 +1,6 @@
 /** Loads the pages' built files, and defines their HTTP security headers. */
 import { readFile } from 'node:fs/promises';
-import { BUILT_PAGES } from '../../paths.ts';
+import { BUILT_PAGES } from '../../package-paths.ts';
 
 /** The base Content Security Policy: no foreign resources, no inline code, and no framing. */
 const POLICY =

@@ -1,7 +1,7 @@
 /** The file of a backup, and its words. */
 import { beforeAll, expect, test } from '@jest/globals';
 import { decryptBackup, encryptBackup } from '../../../../src/groups/devices/backup/backup-file.ts';
-import { makeWords } from '../../../../src/groups/devices/backup/backup-words.ts';
+import { makeWords } from '../../../../src/groups/devices/backup/backup-passphrase.ts';
 
 const content = new TextEncoder().encode('all that Ann has');
 let words: string;

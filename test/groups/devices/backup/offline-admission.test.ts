@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { admitOffline, membersOf } from '../../../../src/groups/devices/backup/offline-admission.ts';
 import { contextOf } from '../../../../src/groups/keys/credentials.ts';
 import { shortHash, signed } from '../../../../src/groups/keys/group-crypto.ts';
-import { protocolOf } from '../../../../src/groups/protocol.ts';
+import { protocolOf } from '../../../../src/groups/protocol-versions.ts';
 import { concat } from '../../../../src/base/util/concat.ts';
 import { createIdentity } from '../../../../src/transport/identity.ts';
 import type { Identity } from '../../../../src/transport/identity.ts';

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { KeeperAdapter } from '../../../../src/groups/keepers/client/keeper-adapter.ts';
 import type { KeeperAdapterPort } from '../../../../src/groups/keepers/client/keeper-adapter.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/store-links.ts';
+import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 
 const [ANN, CAT, DAN] = ['a', 'c', 'd'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
 

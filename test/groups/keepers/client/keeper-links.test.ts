@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { KeeperLinks } from '../../../../src/groups/keepers/client/keeper-links.ts';
-import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/store-links.ts';
+import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 import { encodePayload } from '../../../../src/marks/payload.ts';
 import type { RemoteAgents, Watcher } from '../../../../src/runtime/broadcast/remote-agents.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { MessageLog } from '../../../../src/groups/messages/log.ts';
-import type { Entry } from '../../../../src/groups/messages/log.ts';
+import { MessageLog } from '../../../../src/groups/messages/message-log.ts';
+import type { Entry } from '../../../../src/groups/messages/message-log.ts';
 import { newSecret, shortHash } from '../../../../src/groups/keys/group-crypto.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';

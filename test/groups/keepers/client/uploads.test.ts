@@ -1,8 +1,8 @@
 /** The index of a device's uploads, the schedule of its redactions, and one redaction against a list of items. */
 import { expect, test } from '@jest/globals';
 import { concat } from '../../../../src/base/util/concat.ts';
-import { readItem, writeItem } from '../../../../src/groups/keepers/client/chain.ts';
-import { DETACHED_MESSAGES } from '../../../../src/groups/messages/erasure/detached-messages.ts';
+import { readItem, writeItem } from '../../../../src/groups/keepers/client/chain-format.ts';
+import { DETACHED_MESSAGES } from '../../../../src/groups/messages/erasure/detached-content-format.ts';
 import { redact } from '../../../../src/groups/keepers/redaction/redact.ts';
 import { unwrap } from '../../../../src/groups/keepers/redaction/replaceable-item.ts';
 import { Uploads } from '../../../../src/groups/keepers/redaction/upload-index.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import type { Agent, Effect, FactEffect } from '../../../../src/base/agent.ts';
-import { listOf } from '../../../../src/base/handler-results.ts';
+import { listOf } from '../../../../src/base/handler-result-guards.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { keeperAgent } from '../../../../src/groups/keepers/server/keeper-agent.ts';
 import { keeperDisk, keeperForMembers } from '../../../../src/groups/keepers/server/keeper-disk.ts';

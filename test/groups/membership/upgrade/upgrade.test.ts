@@ -11,7 +11,7 @@ import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/upgrade-notice.ts
 import { RunningGroups } from '../../../../src/groups/lifecycle/running-groups.ts';
 import { createNode, withGossip } from '../../../../src/index.ts';
 import type { Attachment } from '../../../../src/index.ts';
-import { MemoryNetwork } from '../../../../src/transport/memory.ts';
+import { MemoryNetwork } from '../../../../src/transport/memory-transport.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { done, keeperOf, rolesAt, startAll, stopAll } from '../../roles/ranked.ts';
 import { Timed } from '../../support/timed.ts';

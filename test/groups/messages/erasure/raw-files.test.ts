@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
-import { JoinStages } from '../../../../src/groups/api/joining.ts';
-import { idOf } from '../../../../src/groups/messages/log.ts';
+import { JoinStages } from '../../../../src/groups/api/join-stages.ts';
+import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import { createNode, MemoryNetwork } from '../../../../src/index.ts';
 import type { Group, HearsayNode, NodeOptions } from '../../../../src/index.ts';
 import { keeperDisk } from '../../../../src/groups/keepers/server/keeper-disk.ts';

@@ -6,7 +6,7 @@ import type {
   ConnectionEffect,
   ConnectionInput,
   ConnectionManagerOptions,
-} from '../../../../src/network/peers/connections/peer-state.ts';
+} from '../../../../src/network/peers/connections/connection-manager-types.ts';
 import { ConnectionManager } from '../../../../src/network/peers/connections/connection-manager.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import type { Random } from '../../../../src/base/random.ts';

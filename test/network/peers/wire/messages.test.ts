@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { MAX_NAME_BYTES } from '../../../../src/marks/names.ts';
+import { MAX_NAME_BYTES } from '../../../../src/marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../../src/marks/reserved-paths.ts';
 import { decodeMessage, encodeMessage, factHead } from '../../../../src/network/peers/wire/messages.ts';
 import type { NodeMessage } from '../../../../src/network/peers/wire/messages.ts';

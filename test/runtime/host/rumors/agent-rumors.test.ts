@@ -7,7 +7,7 @@ import { fact, save } from '../../../../src/base/agent.ts';
 import type { Agent, Effects } from '../../../../src/base/agent.ts';
 import { RumorFrameReader, OFFER, RUMOR } from '../../../../src/runtime/exchange/wire.ts';
 import { topicOf } from '../../../../src/runtime/host/open-broadcasts.ts';
-import { Subscriber } from '../../../../src/runtime/host/subscriptions/subscriber.ts';
+import { Subscriber } from '../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { Watcher } from '../../../../src/runtime/broadcast/remote-agents.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
 import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';

@@ -1,7 +1,7 @@
 /** The simulated world, with our rules and with the reference's. */
 import { describe, expect, test } from '@jest/globals';
 import { seededRandom } from '../../../../src/base/random.ts';
-import type { FriendGraph } from '../../../../src/tools/sim/gossip/graphs.ts';
+import type { FriendGraph } from '../../../../src/tools/sim/gossip/friend-graph-models.ts';
 import type { SimulatedRumor } from '../../../../src/tools/sim/gossip/simulated-rumor.ts';
 import { GossipNetwork } from '../../../../src/tools/sim/gossip/gossip-network.ts';
 import type { GossipNetworkOptions } from '../../../../src/tools/sim/gossip/gossip-network.ts';

@@ -10,7 +10,7 @@ import { startNode } from '../../../../src/node/node.ts';
 import type { NodeOptions } from '../../../../src/node/options.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { SimulatedLinks } from '../../../../src/tools/sim/apps/simulated-links.ts';
-import type { Topic } from '../../../../src/node/topics/topic.ts';
+import type { Topic } from '../../../../src/node/topics/topic-types.ts';
 import { identityFromSeed } from '../../../../src/transport/identity.ts';
 import type { Identity } from '../../../../src/transport/identity.ts';
 import { runTips, SharedSet } from './apps.ts';

@@ -41,7 +41,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'key-before-removal': {
     fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
     changes: [
-      change('groups/keys/key-distribution.ts', '...newestOf(members.removalProofs), '),
+      change('groups/keys/mailbox-key-distribution.ts', '...newestOf(members.removalProofs), '),
       change(
         'groups/membership/base-membership-log.ts',
         'this.isIn(device) && this.roster.access.mayRead(device)',
@@ -70,7 +70,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'sleeping-phone': {
     fault: 'A device that was off counts as another person, and lets its removed sibling in again',
     changes: [
-      change('groups/membership/people.ts', 'claimed.get(device) ?? own', 'own'),
+      change('groups/membership/devices-by-person.ts', 'claimed.get(device) ?? own', 'own'),
       change(
         'groups/membership/departures.ts',
         '!isUnanswered(grant) || !answered.has(grant.device)',
@@ -112,8 +112,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '...this.#stores.tidy(now)]',
         '...this.#stores.tidy(now), ...this.#mailboxes.tidy(now)]',
       ),
-      change('groups/keys/key-distribution.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
-      change('groups/keys/key-distribution.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
+      change('groups/keys/mailbox-key-distribution.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
+      change('groups/keys/mailbox-key-distribution.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
     seed: 15,
@@ -213,19 +213,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'journal-keeps-text': {
     fault: 'An erased text stays in the journal',
-    changes: [change('groups/keepers/client/group-keepers.ts', 'outcome.isErasure = true;')],
+    changes: [change('groups/keepers/client/keeper-selection.ts', 'outcome.isErasure = true;')],
     checker: 'erased',
     seed: 100037,
   },
   'keeper-keeps-text': {
     fault: 'Nobody redacts an erased text at the keeper',
-    changes: [change('groups/keepers/client/group-keepers.ts', 'else this.#uploads.erased(author, number);')],
+    changes: [change('groups/keepers/client/keeper-selection.ts', 'else this.#uploads.erased(author, number);')],
     checker: 'erased',
     seed: 100117,
   },
   'upgrade-stays-local': {
     fault: 'Members do not follow an upgrade',
-    changes: [change('groups/membership/group-members.ts', "outcome().updates.push({ type: 'moved' })", ';')],
+    changes: [change('groups/membership/membership-writer.ts', "outcome().updates.push({ type: 'moved' })", ';')],
     checker: 'upgrade-spreads',
     seed: 100012,
   },

@@ -4,7 +4,7 @@ import type { MessageView } from '../../page-protocol.ts';
 import { Attachments } from './attachments.tsx';
 import { HopIndicator } from '../graph/hop-indicator.tsx';
 import { messagesIn, unreadIn, open, othersIn, conversations, titleOf } from '../conversations.ts';
-import { show, shown, authorOf } from '../graph/playback.ts';
+import { show, shown, authorOf } from '../graph/propagation-playback.ts';
 import { Proposals } from '../panels/roles.tsx';
 import { attempt, demoGraph, groups, hostName, nameOf, person, conversation } from '../state.ts';
 import { day, list, time } from '../format.ts';

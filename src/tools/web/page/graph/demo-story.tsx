@@ -5,7 +5,7 @@
 import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
 import { inviting } from '../panels/invite.tsx';
-import { authorOf, pathTo } from './playback.ts';
+import { authorOf, pathTo } from './propagation-playback.ts';
 import { savePicture } from './save-picture.ts';
 import { demoGraph, messages, nameOf, problem } from '../state.ts';
 

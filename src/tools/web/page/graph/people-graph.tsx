@@ -7,7 +7,7 @@ import { Avatar, radiusOf } from './avatar.tsx';
 import { inviting } from '../panels/invite.tsx';
 import { NARROW, layOut } from './layout.ts';
 import type { GraphLayout, Spot } from './layout.ts';
-import { drawn, shown } from './playback.ts';
+import { drawn, shown } from './propagation-playback.ts';
 import { autoGroupCreatedMs } from '../../default-chat.ts';
 import {
   all,
@@ -173,7 +173,7 @@ function Waves({ where: { waves, isDown } }: { readonly where: GraphLayout }): V
   );
 }
 
-/** Draws those transmissions of the shown message whose animation playback.ts has started. */
+/** Draws those transmissions of the shown message whose animation propagation-playback.ts has started. */
 function HopAnimations({
   where,
   friends,

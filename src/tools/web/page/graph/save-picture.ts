@@ -1,7 +1,7 @@
 /** Exports a message's propagation as a PNG. The image is drawn in the browser, and sent nowhere. */
 import type { MessageView } from '../../page-protocol.ts';
 import { layOut } from './layout.ts';
-import { pathTo } from './playback.ts';
+import { pathTo } from './propagation-playback.ts';
 import { demoGraph, myId, nameOf, people } from '../state.ts';
 import { times } from '../format.ts';
 

@@ -7,7 +7,7 @@ import { AboutStranger } from './about-stranger.tsx';
 import { HopIndicator } from '../graph/hop-indicator.tsx';
 import { othersIn } from '../conversations.ts';
 import { startEditing } from '../chat/composer.tsx';
-import { isHeld, show, shown } from '../graph/playback.ts';
+import { isHeld, show, shown } from '../graph/propagation-playback.ts';
 import { reasonOf } from './delivery-reasons.ts';
 import type { DeliveryReason } from './delivery-reasons.ts';
 import { attempt, demoGraph, config, friendOf, message, nameOf, people, person, conversation } from '../state.ts';

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { Device, StillThere } from '../../../../groups/devices/me.ts';
+import type { Device, StillThere } from '../../../../groups/devices/me-types.ts';
 import { stillThereText } from '../../group-texts.ts';
 import type { Invitation } from '../../page-protocol.ts';
 import { QrCode } from './qr-code.tsx';

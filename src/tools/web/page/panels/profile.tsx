@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { StillThere } from '../../../../groups/devices/me.ts';
+import type { StillThere } from '../../../../groups/devices/me-types.ts';
 import { stillThereText } from '../../group-texts.ts';
 import type { BackupDownload } from '../../page-protocol.ts';
 import { Devices } from './devices.tsx';

@@ -12,9 +12,9 @@ import { fileCipherFor } from '../../../../../src/groups/attachments/keeper-file
 import { boxPublicKeyOf, sealBox } from '../../../../../src/groups/keys/sealed-box.ts';
 import { keysFrom, writeGroupPart } from '../../../../../src/groups/invites/any-member/link-format.ts';
 import { granting, keyGrantIn, redemption } from '../../../../../src/groups/invites/any-member/link-statements.ts';
-import { idOf } from '../../../../../src/groups/messages/log.ts';
+import { idOf } from '../../../../../src/groups/messages/message-log.ts';
 import type { EventOutcome } from '../../../../../src/groups/core/event-outcome.ts';
-import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/own-items.ts';
+import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/own-item-encryption.ts';
 import { hashOfMessage, Keyring, signed, type EnvelopeUse } from '../../../../../src/groups/keys/group-crypto.ts';
 import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/open-broadcasts.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';

@@ -1,0 +1,92 @@
+/**
+ * Asynchronous Ed25519 verification with WebCrypto, ahead of the synchronous call that needs the result. In Chromium
+ * that is about twenty times faster than JavaScript. Only successes are cached, so a signature that WebCrypto rejects,
+ * or a runtime without Ed25519, falls back to the caller's own verification.
+ */
+import { readHex, writeHex } from '../ids.ts';
+import { keepNewest } from '../util/fifo-eviction.ts';
+import { isWeakEd25519Key } from './weak-keys.ts';
+
+type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
+
+/**
+ * The capacity of the cache of imported public keys, and of the cache of verified signatures: as many entries as a
+ * group can have devices.
+ */
+const MAX_CACHED = 256;
+/**
+ * The longest message that is pre-verified. A verified signature is cached with its message, so this limit bounds the
+ * cache at 8 MiB (our choice).
+ */
+const MAX_MESSAGE_BYTES: number = 32 * 1_024;
+
+/**
+ * The public key for the test signatures in `INVALID_PROBES`, which sign the empty message. It is the base point, whose
+ * secret scalar is 1.
+ */
+const PROBE_KEY = '5866666666666666666666666666666666666666666666666666666666666666';
+/**
+ * Test signatures that lenient verifiers accept and `ed25519Verify` rejects. WebCrypto is used only if it rejects them
+ * all, since all peers must agree on which signatures are valid.
+ */
+const INVALID_PROBES = [
+  // R has a component of order 8: valid only by the equation with the cofactor.
+  'da99e28ba529cdde35a25fba9059e78ecaee239f99755b9b1aa4f65df00803e2a740471e19e5af796b8edcce2d1b69fbe40981a710e31583aaee7ff4f87e0b05',
+  // R is not canonical: y = p + 1.
+  'eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f58d453ec84dba31cfaf6deefdf3bb44b935052b9ef89d0fdbf032368e620160b',
+  // S is not reduced modulo the group order.
+  '5866666666666666666666666666666666666666666666666666666666666666576431b7988737166aa2584bf90acd495b2dd7f3249d4c1a64bbfcf5bc16ad16',
+];
+
+export class Preverifier {
+  /** Imported public keys, by their hex. */
+  readonly #keys = new Map<string, Promise<Key>>();
+  /** Messages whose signature WebCrypto accepted, by the hex of key and signature. */
+  readonly #verified = new Map<string, Uint8Array>();
+  #isStrict: Promise<boolean> | undefined;
+
+  /** Verifies a signature and caches a success for {@link take}. Copies its arguments at once. Never rejects. */
+  async verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void> {
+    if (publicKey.length !== 32 || signature.length !== 64 || message.length > MAX_MESSAGE_BYTES) return;
+    const [name, signed, proof] = [readHex(publicKey, 0), new Uint8Array(message), new Uint8Array(signature)];
+    try {
+      if (!(await (this.#isStrict ??= rejectsProbes()))) return;
+      if (!this.#keys.has(name)) {
+        if (isWeakEd25519Key(bytesOf(name))) return;
+        this.#keys.set(name, importKey(name));
+        keepNewest(this.#keys, MAX_CACHED);
+      }
+      if (!(await crypto.subtle.verify('Ed25519', await this.#keys.get(name)!, proof, signed))) return;
+      this.#verified.set(name + readHex(proof, 0, 64), signed);
+      keepNewest(this.#verified, MAX_CACHED);
+    } catch {
+      // No WebCrypto, no Ed25519 in it, or a key that is not on the curve: nothing is cached, and the synchronous
+      // `ed25519Verify` decides.
+    }
+  }
+
+  /** Whether {@link verify} accepted exactly this public key, message and signature. Removes the cached result. */
+  take(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
+    if (this.#verified.size === 0 || publicKey.length !== 32 || signature.length !== 64) return false;
+    const name = readHex(publicKey, 0) + readHex(signature, 0, 64);
+    const signed = this.#verified.get(name);
+    this.#verified.delete(name);
+    return signed?.length === message.length && signed.every((byte, i) => byte === message[i]);
+  }
+}
+
+async function rejectsProbes(): Promise<boolean> {
+  const key = await importKey(PROBE_KEY);
+  const verdicts = INVALID_PROBES.map((probe) => crypto.subtle.verify('Ed25519', key, bytesOf(probe), bytesOf('')));
+  return !(await Promise.all(verdicts)).includes(true);
+}
+
+function importKey(hex: string): Promise<Key> {
+  return crypto.subtle.importKey('raw', bytesOf(hex), 'Ed25519', false, ['verify']);
+}
+
+function bytesOf(hex: string): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(hex.length / 2);
+  writeHex(hex, bytes, 0, bytes.length);
+  return bytes;
+}

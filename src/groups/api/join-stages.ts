@@ -1,0 +1,121 @@
+/**
+ * The stages in which a group's handle enters a group, and the calls that wait for them. While the handle's shell is
+ * being replaced (`switching`), every command waits. Until this device is a member (`joining`), writes wait.
+ */
+import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
+import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { Heartbeats } from '../presence/presence-driver.ts';
+import type { HistoryView } from '../history/history-view.ts';
+import { refusalOf } from './refusal-errors.ts';
+import type { ReportedState } from './reported-state.ts';
+
+/** How long a write waits for this device's admission, in ms: as long as a newcomer waits for the history. */
+const ADMISSION_MS = 5_000;
+
+type Stage = 'switching' | 'joining' | 'ready';
+
+/** The part of a group's handle that joining needs. */
+export interface JoinStagesHost {
+  readonly name: string;
+  readonly shell: GroupShell | undefined;
+  readonly isReader: boolean;
+  readonly people$: Observable<unknown>;
+  readonly personal: { setBaseline(): Promise<void> };
+  readonly files: { erase(): void };
+  after(delayMs: number): Observable<void>;
+}
+
+export class JoinStages<T> {
+  /** Completes when the group closes. */
+  readonly stage$: BehaviorSubject<Stage> = new BehaviorSubject<Stage>('ready');
+  /**
+   * True if a message that arrives now is new to the user: neither loaded from disk, nor part of the history that a
+   * newcomer fetches.
+   */
+  isLive = false;
+  readonly #group: JoinStagesHost;
+  readonly #reported: ReportedState;
+  readonly #view: HistoryView<T>;
+  readonly #heartbeats: Pick<Heartbeats, 'beat'>;
+  #sendingPending: Promise<void> | undefined;
+
+  constructor(
+    group: JoinStagesHost,
+    reported: ReportedState,
+    view: HistoryView<T>,
+    heartbeats: Pick<Heartbeats, 'beat'>,
+  ) {
+    this.#group = group;
+    this.#reported = reported;
+    this.#view = view;
+    this.#heartbeats = heartbeats;
+  }
+
+  get isSwitching(): boolean {
+    return this.stage$.value === 'switching';
+  }
+
+  /** Whether this device is still joining the group, so that a write has to wait for {@link admitted}. */
+  get isPending(): boolean {
+    return this.stage$.value !== 'ready' || !this.#reported.isKnown;
+  }
+
+  /** Resolves once the handle is in one of the given stages, or when the group closes. */
+  async reached(...stages: readonly Stage[]): Promise<void> {
+    if (!stages.includes(this.stage$.value))
+      await firstValueFrom(this.stage$.pipe(filter((stage) => stages.includes(stage))), { defaultValue: undefined });
+  }
+
+  /**
+   * Resolves once this device knows of its admission, which it learns from an online member. Rejects after a timeout.
+   */
+  async admitted(): Promise<void> {
+    const [group, reported] = [this.#group, this.#reported];
+    await this.reached('ready');
+    if (reported.isKnown) return;
+    await firstValueFrom(merge(group.people$.pipe(filter(() => reported.isKnown)), group.after(ADMISSION_MS)));
+    if (!reported.isKnown) throw refusalOf('not-yet', group.name);
+  }
+
+  /**
+   * For a newcomer: resolves once this device is a member and has the history, or after this time.
+   * @param isRead whether that history counts as read
+   */
+  async joined(withinMs: number, isRead: () => boolean): Promise<void> {
+    const [group, reported] = [this.#group, this.#reported];
+    this.isLive = false;
+    const upToDate$ = merge(reported.sync$, group.people$).pipe(filter(() => reported.isUpToDate));
+    await firstValueFrom(merge(upToDate$, group.after(withinMs)));
+    // Joining has succeeded, even if the read marks cannot be saved.
+    if (isRead()) await group.personal.setBaseline().catch(() => undefined);
+    // The messages that the user wrote before joining are sent first, ahead of the writes that wait for the stage
+    // `ready`.
+    await this.sendPending();
+    this.stage$.next('ready');
+    this.isLive = true;
+    // Members did not list this device before its admission, so it announces itself again.
+    this.#heartbeats.beat(true);
+  }
+
+  /**
+   * Sends the messages that the user wrote before joining, once this device is up to date. After a failure, the next
+   * tick retries.
+   */
+  async sendPending(): Promise<void> {
+    const [group, view] = [this.#group, this.#view];
+    if (!view.history.hasPending || !this.#reported.isUpToDate || group.isReader) return;
+    const over = (): void => {
+      this.#sendingPending = undefined;
+      // Another device of this user may have sent some of the pending messages.
+      view.history.setPending(pendingCopiesIn(group.shell!));
+      view.listSoon();
+      group.files.erase();
+    };
+    const say = async (): Promise<void> =>
+      (rareCalls ?? (await loadRareCalls())).sendPendingCopies(group.shell!, group.shell!.our);
+    await (this.#sendingPending ??= say().then(over, over));
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * Garbage collection for the files of messages that were taken back: a file goes if no other message and no document
+ * names it. That follows from the stored messages, so it survives a crash. A saved note for each message records where
+ * its files are deleted: on this device, and at which keepers. Without it, each start would delete a file that the user
+ * has attached again.
+ *
+ * An erased message no longer names its files. The core saves their hashes and keys separately, and `forgetSettled`
+ * deletes those once nothing needs them. The files that `merge-orphaned-files.ts` lists go in the same way.
+ */
+import type { Attachment } from '../files/attachment.ts';
+import type { Erasure } from '../files/lazy-group-files.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import type { FileIndex, FileUse } from './file-index.ts';
+import { DISCARDED_FILES, ERASED_FILES } from '../core/saved-group.ts';
+
+/**
+ * The key prefix of the saved notes that record where a taken-back message's files are deleted. The message's id
+ * follows the prefix.
+ */
+const ERASED = 'erased/';
+/**
+ * Stands for this device in the list of locations where a message's files are deleted. The other locations are ids of
+ * keepers.
+ */
+const HERE = 'here';
+/**
+ * The most locations that are recorded for the deletion of one message's files: this device, and all keepers that a
+ * group can ask.
+ */
+const MAX_LOCATIONS = 32;
+/**
+ * The database key of the list of taken-back attachments, each by a prefix of its `key`. The list outlasts their
+ * messages.
+ */
+const SPENT = 'spent';
+/** The most attachments in the {@link SPENT} list, and the characters of each prefix in it (our choice). */
+const MAX_SPENT = 256;
+const SPENT_CHARACTERS = 8;
+/** The database key of the list of keepers to which this device may have uploaded files. */
+const KEEPERS = 'file-keepers';
+
+export interface TakenBackPort {
+  readonly our: PeerId;
+  /** False if the node has no directory for files. */
+  readonly hasFolder: boolean;
+  /** The saved values of the app and of its documents, with this key prefix. */
+  saved(prefix: string): Readonly<Record<string, unknown>>;
+  /** @param isErasure true if deleted values must also be purged from the database's files */
+  save(values: Readonly<Record<string, unknown>>, isErasure?: boolean): void;
+}
+
+export class TakenBackFiles {
+  readonly #index: FileIndex;
+  readonly #port: TakenBackPort;
+  /** For each message, the locations where its files are deleted. It is read at the first use. */
+  #notes: Map<string, readonly string[]> | undefined;
+  #spentKeys: readonly string[] | undefined;
+  #keeperIds: readonly PeerId[] | undefined;
+  #messages: FileIndex['takenBack'] | undefined;
+
+  constructor(index: FileIndex, port: TakenBackPort) {
+    this.#index = index;
+    this.#port = port;
+  }
+
+  /** Call it when the file index has changed. */
+  changed(): void {
+    this.#messages = undefined;
+  }
+
+  /**
+   * Whether the attachment was in a message that was taken back, and nothing else names its file. Once that message is
+   * erased or no longer stored, only the latest `MAX_SPENT` such attachments are recognised.
+   */
+  had({ file, key }: Attachment): boolean {
+    if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
+      return true;
+    return this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) && !this.#isNamed(file);
+  }
+
+  /** Whether a message or a document names the file. */
+  #isNamed(file: string): boolean {
+    if (this.#index.usesOf(file).length > 0) return true;
+    return filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
+  }
+
+  /** The files that are still to be deleted on this device. Call `done` once they are. */
+  erasures(): { readonly files: readonly Erasure[]; done(): void } {
+    const messages = this.#lacking(HERE);
+    const files = new Map<string, Erasure>();
+    const add = ({ file, key }: Attachment, isOurUse: boolean): void => {
+      const { keys = [], isOurs = false } = files.get(file) ?? {};
+      files.set(file, { file, keys: [...keys, key], isOurs: isOurs || isOurUse });
+    };
+    for (const use of this.#lostUsesOf(messages.flatMap(([, named]) => named))) add(use.attachment, this.#isOurs(use));
+    const discarded = this.#port.saved(DISCARDED_FILES) as Readonly<Record<string, Attachment>>;
+    for (const one of Object.values(discarded)) if (!this.#isNamed(one.file)) add(one, true);
+    const ids = messages.map(([id]) => id);
+    const spent = [...files.values()].flatMap(({ keys }) => keys.map((key) => key.slice(0, SPENT_CHARACTERS)));
+    const done = (): void => {
+      if (spent.length > 0) this.#spentKeys = [...new Set([...this.#spent, ...spent])].slice(-MAX_SPENT);
+      const more = spent.length > 0 ? { [SPENT]: this.#spent } : {};
+      this.#note(ids, HERE, more);
+      this.#delete(Object.keys(discarded), more);
+    };
+    return { files: [...files.values()], done };
+  }
+
+  /** The next files of this user to delete at a keeper. Call `done` once they are deleted. */
+  nextAt(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined {
+    const messages = this.#lacking(keeper);
+    if (messages.length === 0) return undefined;
+    const ours = this.#lostUsesOf(messages.flatMap(([, named]) => named)).filter((use) => this.#isOurs(use));
+    const ids = messages.map(([id]) => id);
+    return { attachments: ours.map(({ attachment }) => attachment), done: () => this.#note(ids, keeper) };
+  }
+
+  /** Records the group's current keepers, which may get this user's files. */
+  keptAt(keepers: readonly PeerId[]): void {
+    if (!this.#port.hasFolder || keepers.every((keeper) => this.#keepers.includes(keeper))) return;
+    this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_LOCATIONS);
+    this.#port.save({ [KEEPERS]: this.#keeperIds });
+  }
+
+  /**
+   * Deletes the saved hashes and encryption keys of erased entries' files, once those files are gone wherever this
+   * device has put them.
+   */
+  forgetSettled(): void {
+    const { our, hasFolder } = this.#port;
+    const isSettled = (key: string): boolean => {
+      const entry = key.slice(ERASED_FILES.length);
+      const isOurs = this.#index.personOf(entry.split('/')[0] as PeerId) === this.#index.personOf(our);
+      const done = this.#noted.get(this.#index.messageOf(entry) ?? '') ?? [];
+      return [HERE, ...(isOurs ? this.#keepers : [])].every((location) => done.includes(location));
+    };
+    this.#delete(Object.keys(this.#port.saved(ERASED_FILES)).filter((key) => !hasFolder || isSettled(key)));
+    if (!hasFolder) this.#delete(Object.keys(this.#port.saved(DISCARDED_FILES)));
+  }
+
+  /** Deletes saved values, and purges them from the database's files. @param more values to save in the same commit */
+  #delete(keys: readonly string[], more: object = {}): void {
+    if (keys.length > 0) this.#port.save({ ...more, ...Object.fromEntries(keys.map((key) => [key, undefined])) }, true);
+  }
+
+  get #keepers(): readonly PeerId[] {
+    return (this.#keeperIds ??= (this.#port.saved(KEEPERS)[KEEPERS] as readonly PeerId[] | undefined) ?? []);
+  }
+
+  get #takenBack(): FileIndex['takenBack'] {
+    return (this.#messages ??= this.#index.takenBack);
+  }
+
+  get #spent(): readonly string[] {
+    return (this.#spentKeys ??= (this.#port.saved(SPENT)[SPENT] as readonly string[] | undefined) ?? []);
+  }
+
+  get #noted(): Map<string, readonly string[]> {
+    return (this.#notes ??= new Map(
+      Object.entries(this.#port.saved(ERASED)).map(([key, locations]) => [
+        key.slice(ERASED.length),
+        locations as string[],
+      ]),
+    ));
+  }
+
+  /** The taken-back messages whose files may still be at this location. */
+  #lacking(location: string): readonly (readonly [id: string, files: readonly string[]])[] {
+    return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(location) !== true);
+  }
+
+  /**
+   * Notes that the messages' files are deleted at a location, and drops the notes of messages that are no longer
+   * stored.
+   */
+  #note(ids: readonly string[], location: string, more: object = {}): void {
+    if (ids.length === 0) return;
+    const noted = this.#noted;
+    const gone = [...noted.keys()].filter((id) => !this.#takenBack.has(id));
+    for (const id of ids) {
+      const locations = [...new Set(noted.get(id)).add(location)];
+      noted.set(
+        id,
+        locations.length > MAX_LOCATIONS
+          ? [...new Set([...locations.filter((one) => one === HERE), location])]
+          : locations,
+      );
+    }
+    for (const id of gone) noted.delete(id);
+    this.#port.save({ ...more, ...Object.fromEntries([...ids, ...gone].map((id) => [ERASED + id, noted.get(id)])) });
+    this.forgetSettled();
+  }
+
+  #lostUsesOf(files: readonly string[]): readonly FileUse[] {
+    const uses = [...new Set(files)].flatMap((file) => this.#index.lostUsesOf(file));
+    if (uses.length === 0) return uses;
+    const inDocuments = filesIn(Object.values(this.#port.saved('')));
+    return uses.filter(({ attachment }) => !inDocuments.has(attachment.file.slice(0, HASH_DIGITS)));
+  }
+
+  #isOurs({ entry }: FileUse): boolean {
+    return this.#index.personOf(entry.author) === this.#index.personOf(this.#port.our);
+  }
+}
+
+const HASH_DIGITS = 64;
+const DASH = '-'.charCodeAt(0);
+
+/**
+ * The hashes of the files that saved documents may name. Yjs writes a file's name verbatim, so a search for the dash
+ * between hash and size finds them all without opening a document. A false positive only retains a file.
+ */
+function filesIn(values: readonly unknown[]): ReadonlySet<string> {
+  const hashes = new Set<string>();
+  for (const bytes of values.filter(isBytes))
+    for (let at = bytes.indexOf(DASH, HASH_DIGITS); at >= 0; at = bytes.indexOf(DASH, at + 1)) {
+      const before = bytes.subarray(at - HASH_DIGITS, at);
+      if (before.every(isHexDigit)) hashes.add(String.fromCharCode(...before));
+    }
+  return hashes;
+}
+
+function isHexDigit(code: number): boolean {
+  return (code >= 0x30 && code <= 0x39) || (code >= 0x61 && code <= 0x66);
+}

@@ -1,0 +1,257 @@
+/**
+ * Replicates the user's blocks and app configs across their devices. Each device saves the merged registers of
+ * `trust-settings-crdt.ts`, and copies them to the device map under the same keys. So a setting outlives its entry in
+ * the map, and the device that wrote it. Apps read their registers when they start, and after each change.
+ */
+import type { AgentEvent } from '../../base/agent.ts';
+import type { Clock } from '../../base/clock.ts';
+import { isRecord } from '../group-chunk.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { choicesIn, configPermissiveness, VERSIONS_KEY } from '../../marks/saved-config.ts';
+import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
+import { dataIn, encodePayload } from '../../marks/payload.ts';
+import type { Invites } from '../../pals/invites.ts';
+import type { BlockChange, PalsHandle } from '../../pals/pals-handle.ts';
+import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
+import type { Register, Registers } from '../../base/trust-settings-crdt.ts';
+import type { Store } from '../../store/store.ts';
+import { mayBeApp } from './user-app-markers.ts';
+import { APP_TRUST, TRUST } from './me-agent.ts';
+import { isEqual } from './device-map.ts';
+import type { DeviceMap } from './device-map.ts';
+
+export interface MyTrustPort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly pals: PalsHandle;
+  readonly invites: Invites;
+  readonly store: Store;
+  /** The saved values of the agent `hearsay/me`. */
+  saved(): ReadonlyMap<string, unknown>;
+  save(key: string, value: unknown): Promise<void>;
+  /** The device map and the current devices. `undefined` while there is no device group. */
+  devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
+  /** Called when apps have to read their settings and warnings again. */
+  trustChanged(): void;
+}
+
+/** Blocks and app configs as versioned registers, by their keys in the device map. */
+export type AllTrust = Readonly<Record<string, Registers>>;
+
+/** Blocks are sharded into 256 entries by the first byte of the id, so that a change rewrites few of them. */
+const BLOCKS = `${TRUST}blocked/`;
+/**
+ * The most unblocked peers that one shard of the blocks remembers (our choice: 4,096 over all shards). A device that
+ * missed an older unblocking brings the block back.
+ */
+const MAX_UNBLOCKED = 16;
+/** The pause after a failure, such as a full disk or map, in ms (our choice). */
+const RETRY_MS = 30_000;
+const UNSHARED: AgentEvent = {
+  name: 'trust-not-shared',
+  reason: 'your other devices lack a block or a change of the config, because it could not be written',
+};
+
+export class MyTrust {
+  readonly #port: MyTrustPort;
+  /** Apps whose saved config may have changed since it was last copied into the replicated registers. */
+  readonly #stale: Set<string>;
+  /**
+   * Devices that the user has just blocked. Blocking a blocked device again writes a new version, which overrules an
+   * unblocking that this device has not seen.
+   */
+  readonly #justBlocked = new Set<string>();
+  #warnings: readonly AgentEvent[] = [];
+  #queue: Promise<void> = Promise.resolve();
+  #isDue = false;
+  #isClosed = false;
+  #cancelRetry: () => void = () => undefined;
+
+  constructor(port: MyTrustPort) {
+    this.#port = port;
+    this.#stale = new Set(port.store.agents.filter(mayBeApp));
+  }
+
+  /** Warnings that every app under `withGossip` raises as events. */
+  get warnings(): readonly AgentEvent[] {
+    return this.#warnings;
+  }
+
+  /**
+   * Schedules a reconciliation, after a change of the device map, of a block, or of the config of the app with that
+   * name.
+   */
+  changed(what?: BlockChange | string): void {
+    if (typeof what === 'string') this.#stale.add(what);
+    else for (const id of what?.devices ?? []) this.#justBlocked[what?.type === 'block' ? 'add' : 'delete'](id);
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#enqueue(() => {
+      this.#isDue = false;
+      return this.#reconcile({});
+    }).catch(() => undefined);
+  }
+
+  /**
+   * Merges the blocks and configs from all sources, and resolves once this device has applied and saved them.
+   * @param given registers that the other device sent when it linked this one
+   * @throws HearsayError if the write to disk fails
+   */
+  reconciled(given?: unknown): Promise<void> {
+    return this.#enqueue(() => this.#reconcile(isRecord(given) ? given : {}));
+  }
+
+  /**
+   * The registers for a new device's welcome, up to `maxBytes`. Configs come first, and the device map brings the rest
+   * later.
+   */
+  async forWelcome(maxBytes: number): Promise<AllTrust> {
+    await this.reconciled();
+    let bytes = 0;
+    const all = this.#savedKeys.sort().map((key) => [key, this.#saved(key)] as const);
+    return Object.fromEntries(all.filter((entry) => (bytes += encodePayload(entry, Infinity).length) <= maxBytes));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelRetry();
+  }
+
+  #enqueue(run: () => Promise<void>): Promise<void> {
+    const done = this.#queue.then(() => (this.#isClosed ? undefined : run()));
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  async #reconcile(given: Readonly<Record<string, unknown>>): Promise<void> {
+    const { our, devices, clock } = this.#port;
+    const map = devices()?.map;
+    let isShared = false;
+    try {
+      const local = { ...(await this.#configs()), ...this.#blocks() };
+      const noted = [...(map?.all(TRUST).keys() ?? [])].map((key) => TRUST + key);
+      const keys = new Set([...this.#savedKeys, ...noted, ...Object.keys({ ...local, ...given })]);
+      const all: Record<string, Registers> = {};
+      for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || one.startsWith(BLOCKS)))
+        all[key] = mergedAt(key, [this.#saved(key), local[key], map?.get(key), given[key]]);
+      await this.#apply(all);
+      const isIn = devices()?.inside.includes(our) === true;
+      isShared =
+        !isIn ||
+        (await map?.write(all).then(
+          () => true,
+          () => false,
+        )) !== false;
+    } finally {
+      this.#cancelRetry();
+      if (!isShared && !this.#isClosed) {
+        for (const app of this.#port.store.agents.filter(mayBeApp)) this.#stale.add(app);
+        this.#cancelRetry = clock.after(RETRY_MS, () => this.changed());
+      }
+      this.#warn(isShared);
+    }
+  }
+
+  /** Applies and saves merged registers. Blocks take effect first, or a crash would look like the user's unblocking. */
+  async #apply(all: AllTrust): Promise<void> {
+    const { our, pals, invites, save, trustChanged } = this.#port;
+    const blocked = new Set<string>(pals.blocked());
+    const changes = Object.entries(all).flatMap(([key, registers]) => {
+      if (!key.startsWith(BLOCKS)) return [];
+      return Object.entries(registers).filter(([id, [isOn]]) => id !== our && isOn !== blocked.has(id));
+    });
+    const news = Object.entries(all).filter(([key, registers]) => !isEqual(registers, this.#saved(key)));
+    if (changes.length + news.length === 0) return;
+    try {
+      for (const type of ['unblock', 'block'] as const) {
+        const devices = changes.flatMap(([id, [isOn]]) => (isOn === (type === 'block') ? (id as PeerId) : []));
+        if (devices.length > 0) await invites.command({ type, devices });
+      }
+    } finally {
+      // App configs apply even if a block failed because the block list is full.
+      const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
+      await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
+    }
+    await Promise.all(news.filter(([key]) => key.startsWith(BLOCKS)).map((entry) => save(...entry)));
+  }
+
+  /** Reads the configs of the apps in `#stale` from the node's database, because an app need not be running. */
+  async #configs(): Promise<AllTrust> {
+    const { our, store } = this.#port;
+    const apps = [...this.#stale];
+    this.#stale.clear();
+    const keys = [CONFIG_PATH, VERSIONS_KEY];
+    const found: Record<string, Registers> = {};
+    for (const app of apps) {
+      const values = await store.readValues(app, keys);
+      const choices = choicesIn((key) => dataIn(values[keys.indexOf(key)]), our);
+      if (Object.keys(choices).length > 0) found[APP_TRUST + app] = choices;
+    }
+    return found;
+  }
+
+  /**
+   * The shards of the block list in which the user has blocked or unblocked somebody since they were saved, with new
+   * versions for those registers.
+   */
+  #blocks(): AllTrust {
+    const { our, pals, clock } = this.#port;
+    const blocked = new Set([...pals.blocked(), ...this.#justBlocked]);
+    const known = this.#savedKeys.flatMap((key) => (key.startsWith(BLOCKS) ? Object.keys(this.#saved(key)) : []));
+    const found: Record<string, Registers> = {};
+    for (const id of new Set([...blocked, ...known])) {
+      const key = BLOCKS + id.slice(0, 2);
+      const entry = found[key] ?? this.#saved(key);
+      const [wasOn = false, version] = entry[id] ?? [];
+      if (this.#justBlocked.delete(id) || wasOn !== blocked.has(id))
+        found[key] = { ...entry, [id]: [blocked.has(id), nextVersion(version, our, clock.now())] };
+    }
+    return found;
+  }
+
+  #warn(isShared: boolean): void {
+    const { map, inside = [] } = this.#port.devices() ?? {};
+    const outdated = inside.filter((id) => map?.isOutdated(id) === true);
+    const reason = 'this device of yours has a version of hearsay that ignores your blocks and config: update it';
+    const warnings = [
+      ...outdated.filter((peer) => peer !== this.#port.our).map((peer) => ({ name: 'device-outdated', peer, reason })),
+      ...(isShared || inside.length < 2 ? [] : [UNSHARED]),
+    ];
+    if (isEqual(warnings, this.#warnings) || this.#isClosed) return;
+    this.#warnings = warnings;
+    this.#port.trustChanged();
+  }
+
+  get #savedKeys(): string[] {
+    return [...this.#port.saved().keys()].filter((key) => key.startsWith(TRUST));
+  }
+
+  #saved(key: string): Registers {
+    return (this.#port.saved().get(key) ?? {}) as Registers;
+  }
+}
+
+/**
+ * Merges all copies of one app's config, or of one shard of the blocks. It skips malformed registers, so a broken
+ * device cannot stop the others.
+ */
+function mergedAt(key: string, copies: readonly unknown[]): Registers {
+  const isBlocks = key.startsWith(BLOCKS);
+  const isValid = ([name, register]: readonly [string, unknown]): boolean =>
+    isRegister(register) &&
+    (!isBlocks || (isPeerId(name) && key === BLOCKS + name.slice(0, 2) && typeof register[0] === 'boolean'));
+  const all = copies
+    .map((copy) => Object.fromEntries(Object.entries(isRecord(copy) ? copy : {}).filter(isValid)) as Registers)
+    .reduce((a, b) => mergeRegisters(a, b, isBlocks ? (_id, isOn) => Number(isOn === false) : configPermissiveness));
+  if (!isBlocks) return all;
+  const newest = (id: string): number => Math.max(0, ...Object.values(all[id]![1]));
+  const unblocked = Object.keys(all).filter((id) => all[id]![0] === false);
+  const forgotten = new Set(unblocked.sort((a, b) => newest(b) - newest(a) || (a < b ? -1 : 1)).slice(MAX_UNBLOCKED));
+  return Object.fromEntries(Object.entries(all).filter(([id]) => !forgotten.has(id)));
+}
+
+function isRegister(data: unknown): data is Register {
+  const [value, version] = Array.isArray(data) ? (data as readonly unknown[]) : [];
+  return value !== undefined && value !== null && isRecord(version) && Object.values(version).every(Number.isFinite);
+}

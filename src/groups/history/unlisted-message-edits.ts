@@ -1,0 +1,51 @@
+/** Edits and take-backs of the user's messages that `history` does not list, or that are in no log yet. */
+import type { PeerId } from '../../base/ids.ts';
+import { isOfApp } from '../messages/app-log.ts';
+import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
+import { discardFiles } from '../attachments/merge-orphaned-files.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import { idOf, isTakeBack } from '../messages/message-log.ts';
+import type { MessageChange, Entry } from '../messages/message-log.ts';
+import { hashOfMessage } from '../keys/group-crypto.ts';
+
+/**
+ * Deletes a message that waits to be copied into this group, and its files. The message is in no log yet, so no
+ * take-back would erase it.
+ */
+export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, origin: string): void {
+  const all = pendingCopiesIn(group);
+  const dropped = all.filter((one) => one.origin === origin);
+  const others = all.filter((one) => one.origin !== origin);
+  core.save(Object.fromEntries(dropped.map(({ key }) => [key, undefined])));
+  discardFiles(core, dropped, others);
+  core.purge();
+}
+
+/**
+ * Builds the edit or take-back of a message of this user that is stored, but too old for `history` under the option
+ * `latest`. A take-back may also name a pruned message, by its id alone.
+ * @returns `undefined` for any other id, and for a message that is taken back already
+ */
+export function changeOutsideHistory(
+  core: GroupCore,
+  our: PeerId,
+  id: string,
+  isTakenBack: boolean,
+): MessageChange | undefined {
+  const { snapshot: all, log, members } = core;
+  const author = [...members.members.values()].find(({ device }) => typeof id === 'string' && id.startsWith(device));
+  if (author === undefined || author.person !== members.members.get(our)?.person) return undefined;
+  const number = Number(id.split('/')[1]);
+  if (!Number.isSafeInteger(number) || number < 1 || id !== idOf(author.device, number)) return undefined;
+  const entry = log.get(author.device, number);
+  const isItsTakeBack = (one: Entry): boolean =>
+    isTakeBack(one) &&
+    [id, entry?.origin].includes(one.changes!.id) &&
+    members.members.get(one.author)?.person === author.person;
+  if (all.type === 'all' && all.entries.some(isItsTakeBack)) return undefined;
+  if (entry === undefined) return isTakenBack && number <= log.floor(author.device) ? { id, isTakenBack } : undefined;
+  const { changes, takeBack, origin, signed } = entry;
+  if (changes !== undefined || takeBack !== undefined || isOfApp(entry)) return undefined;
+  return { id, isTakenBack, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
+}

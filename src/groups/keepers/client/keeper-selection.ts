@@ -1,0 +1,411 @@
+/**
+ * The part of a group's core that uses keepers (docs/protocol/keepers.md). It chooses the friends that store the
+ * group's replicas, and the members that store the app's replicas (shared data), and collects the requests to them.
+ * `keeper-sync.ts` has the algorithm.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { hashOfItem } from '../server/item-hash.ts';
+import type { Post, Put } from '../server/wire.ts';
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { mix32 } from '../../../base/random.ts';
+import type { FormerKeepers } from './former-keepers.ts';
+import type { Keeper } from '../../group.ts';
+import type * as KeeperCode from './keeper-chunk.ts';
+import type { KeeperSync } from './keeper-sync.ts';
+import { KeyDistribution } from '../../keys/mailbox-key-distribution.ts';
+import type { GroupUpdate } from '../../core/group-update-types.ts';
+import type { MembershipLog } from '../../membership/membership-log.ts';
+import type { Redacted, Redaction, Uploads } from '../redaction/upload-index.ts';
+import { UNREDACTED } from '../../core/saved-group.ts';
+import type { Keyring } from '../../keys/group-crypto.ts';
+import type { ChainCursor } from './remote-store-state.ts';
+import type { Replica, AntiEntropy } from '../../sync/anti-entropy.ts';
+import type { AnnouncedKeepers } from './announced-keepers.ts';
+
+/** A request to a keeper. The shell sends it once the event is on disk. */
+export type KeeperRequest =
+  /** Passes on the addresses that members have announced for a keeper that is no friend of this user. */
+  | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
+  | { readonly type: 'follow'; readonly keeper: PeerId; readonly shelf: string; readonly isInside: boolean }
+  | { readonly type: 'unfollow' | 'close' | 'drop'; readonly keeper: PeerId; readonly shelf: string }
+  | { readonly type: 'ask'; readonly keeper: PeerId; readonly shelf: string; readonly chain: string }
+  | {
+      readonly type: 'read';
+      readonly keeper: PeerId;
+      readonly shelf: string;
+      readonly chain: string;
+      readonly after: number;
+    }
+  | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put }
+  | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
+  | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
+
+export interface GroupKeepersPort {
+  readonly our: PeerId;
+  readonly members: MembershipLog;
+  readonly ring: Keyring;
+  readonly saved: ReadonlyMap<string, unknown>;
+  /** Whether a take-back erases the content of a message. */
+  readonly isErasing: boolean;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
+  /** The replica names of the shared data that the app has open. */
+  readonly shared: ReadonlySet<string>;
+  /** The keepers that members have published in the group's map. */
+  readonly announced: AnnouncedKeepers;
+  now(): number;
+  /** The effects of the current event. */
+  outcome(): {
+    readonly keeperRequests: KeeperRequest[];
+    readonly saves: (readonly [key: string, value: unknown])[];
+    readonly updates: GroupUpdate[];
+    isErasure?: boolean;
+  };
+  /** Called when a keeper's delta has changed a replica. */
+  merged(): void;
+}
+
+/**
+ * Why keepers are chosen anew. `neighbours`: the neighbours, or the replicas that they have open, have changed. `told`:
+ * the announced keepers have changed.
+ */
+type ReviewReason = 'neighbours' | 'told';
+
+/**
+ * The replicas of the membership log, which are read from a keeper before all others, since they decide whose data
+ * count.
+ */
+const FIRST = ['roll', 'more'];
+/** The key prefix of the saved cursor in each chain. A value of `null` means that the chain must be read again. */
+const CURSORS = 'keeper/';
+/** A placeholder keeper id. Its store id seeds a ranking of keepers that is equal at all members. */
+const NOBODY = '0'.repeat(64) as PeerId;
+/** The most friends that are asked to be keepers for a group (our choice). */
+const MAX_ASKED = 16;
+/** The most announced keepers in use, which are friends of other members (our choice: twice a group's keepers). */
+const MAX_ANNOUNCED = 8;
+/**
+ * The most members that are asked to store app replicas, such as documents, which they do not have open themselves (our
+ * choice: a household).
+ */
+const MAX_MEMBERS = 8;
+const REASONS = {
+  lost: 'no longer has everything that this device put there. It gets it again',
+  changed: 'gave something else than members put there. This device reads it again later',
+} as const;
+const TOO_LARGE =
+  'the new key of this group needs a statement that is too large for keepers. Members get it when they are online together';
+
+export class GroupKeepers {
+  readonly #port: GroupKeepersPort;
+  #sync: KeeperSync | undefined;
+  /** Tracks the keepers that only departed members had announced. {@link attach} creates it. */
+  #former: FormerKeepers | undefined;
+  /**
+   * Schedules the redaction of this device's uploads. {@link attach} creates it, if the group's protocol version erases
+   * messages.
+   */
+  #uploads: Uploads | undefined;
+  readonly #replicas = new Map<string, Replica>();
+  /** The saved cursors in the keepers' chains, as they were at the start. */
+  readonly #cursors: ReadonlyMap<string, ChainCursor | undefined>;
+  #log: Replica | undefined;
+  #friends: readonly PeerId[] = [];
+  /** Whether any friend or announced keeper is asked to store the group's data. */
+  isAsking = false;
+  /**
+   * Whether the app's replicas are being read from the encrypted stores that members host. Until that ends, this device
+   * is not caught up.
+   */
+  isReading = false;
+  readonly #mail: KeyDistribution;
+  /**
+   * The keepers' ids and the secrets' hashes as one string, from when key distribution was last told of the keepers'
+   * stores. It detects a change of either.
+   */
+  #notedStores = '';
+  /** The list of keepers that was last reported to the handle, as JSON. */
+  #reported = '[]';
+  /** The addresses of each announced keeper that the last `find` request had. */
+  readonly #found = new Map<PeerId, string>();
+  /** The reasons for a {@link review} that has yet to run. */
+  readonly #due = new Set<ReviewReason>();
+
+  constructor(port: GroupKeepersPort) {
+    this.#port = port;
+    const { ring, saved } = port;
+    const keys = [...saved.keys()].filter((key) => key.startsWith(CURSORS));
+    this.#cursors = new Map(
+      keys.map((key) => [key.slice(CURSORS.length), (saved.get(key) as ChainCursor | null) ?? undefined]),
+    );
+    this.#mail = new KeyDistribution(
+      {
+        our: port.our,
+        members: port.members,
+        ring,
+        now: () => port.now(),
+        save: (key, value) => void port.outcome().saves.push([key, value]),
+        post: (keeper, post) => void port.outcome().keeperRequests.push({ type: 'post', keeper, post }),
+        tooLarge: () => port.outcome().updates.push({ type: 'event', event: { name: 'too-large', reason: TOO_LARGE } }),
+      },
+      saved,
+      keys.length > 0,
+    );
+  }
+
+  /**
+   * Whether the keeper client's code has to be loaded: the group has a use for keepers, and {@link attach} has not been
+   * called.
+   */
+  get needsCode(): boolean {
+    return this.#sync === undefined && (this.isAsking || this.#port.shared.size > 0);
+  }
+
+  /**
+   * Starts the keeper client. No keeper is asked before this call and a {@link review}.
+   * @param code loaded on demand in a page
+   */
+  attach(code: Pick<typeof KeeperCode, 'FormerKeepers' | 'KeeperSync' | 'Uploads'>): void {
+    if (this.#sync !== undefined) return;
+    const port = this.#port;
+    const { ring } = port;
+    const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
+    const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
+    const former = (this.#former = new code.FormerKeepers({ ...port, save }));
+    if (port.isErasing)
+      this.#uploads = new code.Uploads(
+        {
+          our: port.our,
+          now: () => port.now(),
+          save,
+          storeIdAt: (keeper) => this.storeIdAt(keeper),
+          redact: (job) => request({ type: 'redact', keeper: job.keeper, job }),
+        },
+        port.saved,
+      );
+    this.#sync = new code.KeeperSync(
+      {
+        our: port.our,
+        isInside: (keeper) => this.#isInside(keeper),
+        mayBegin: (keeper) => this.#isInside(keeper) || this.#friends.includes(keeper),
+        isFormer: (keeper) => former.has(keeper) && !this.#isInside(keeper) && !this.#friends.includes(keeper),
+        exhausted: (keeper) => {
+          former.forget(keeper);
+          this.reviewSoon('told');
+        },
+        wants: (keeper, name) =>
+          !this.#isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
+        storeAt: (keeper) => (this.#isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
+        merged: () => port.merged(),
+        hashOf: hashOfItem,
+        sealErasable: (name, item, upload) => (name === 'log' ? this.#uploads?.seal(item, upload) : undefined),
+        encode: (value) => encodePayload(value, Infinity),
+        decode: dataIn,
+        follow: (keeper, shelf) => request({ type: 'follow', keeper, shelf, isInside: this.#isInside(keeper) }),
+        unfollow: (keeper, shelf) => request({ type: 'unfollow', keeper, shelf }),
+        close: (keeper, shelf) => request({ type: 'close', keeper, shelf }),
+        ask: (keeper, shelf, chain) => request({ type: 'ask', keeper, shelf, chain }),
+        read: (keeper, shelf, chain, after) => request({ type: 'read', keeper, shelf, chain, after }),
+        put: (keeper, put) => request({ type: 'put', keeper, put }),
+        remember: (key, cursor) => save(CURSORS + key, cursor ?? null),
+        forget: (key) => save(CURSORS + key, undefined),
+        accuse: (keeper, what) => {
+          // The keeper may have lost this device's mailbox items, too.
+          if (what === 'lost') this.returned(keeper);
+          const reason = `a friend who keeps for this group ${REASONS[what]}`;
+          port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
+        },
+      },
+      FIRST,
+      this.#cursors,
+    );
+    for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
+  }
+
+  /** Whether some keeper has everything that this device has, and this device has read all that is there. */
+  get hasAll(): boolean {
+    return this.#keepers.some(({ hasAll }) => hasAll);
+  }
+
+  add(name: string, replica: Replica): void {
+    if (name === 'log') this.#log = replica;
+    this.#replicas.set(name, replica);
+    this.#sync?.add(name, replica);
+  }
+
+  remove(name: string): void {
+    this.#replicas.delete(name);
+    this.run((keeperSync) => keeperSync.remove(name, this.#port.now()));
+  }
+
+  /** Call it in the event that erases a message. The content is then purged from the disk, and redacted at keepers. */
+  erased(author: PeerId, number: number): void {
+    const outcome = this.#port.outcome();
+    outcome.isErasure = true;
+    if (this.#uploads === undefined) outcome.saves.push([`${UNREDACTED}${author}/${number}`, true]);
+    else this.#uploads.erased(author, number);
+  }
+
+  /** Notes the result of a `redact` request. */
+  redacted(job: Redaction, how: Redacted): void {
+    this.run(() => this.#uploads?.redacted(job, how));
+  }
+
+  /** The id of the group's current encrypted store at a keeper. */
+  storeIdAt(keeper: PeerId): string | undefined {
+    return this.#port.ring.storeAtKeeper(keeper)?.id;
+  }
+
+  /** Call it when the group is left. It deletes the store that this device hosts for members, and requests a purge. */
+  wipe(): void {
+    const { our, ring, outcome } = this.#port;
+    outcome().isErasure = true;
+    outcome().keeperRequests.push({ type: 'drop', keeper: our, shelf: ring.storeAtMember(our).id });
+  }
+
+  /**
+   * Runs an action on the keeper client, and then posts the mailbox items, starts the redactions and reports the
+   * changes of keepers that follow from it.
+   */
+  run(act: (keeperSync: KeeperSync) => void): void {
+    // Members may hold changes of the app's replicas for this device, so it does not count as caught up until the
+    // keeper client has loaded and asked them.
+    if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
+    act(this.#sync);
+    this.isReading = this.#sync.isReading;
+    const ids = [...this.#sync.keepers.keys()];
+    const stores = `${ids.join()} ${this.#port.members.secrets.join()}`;
+    if (stores !== this.#notedStores) for (const id of ids) this.#mail.noteStore(id, true);
+    this.#notedStores = stores;
+    this.#mail.flush({ keeping: ids, answering: this.#sync.answering, isClosed: this.#sync.isClosed });
+    this.#uploads?.startDue(this.#sync.answering, (keeper) => this.#sync!.isPutting(keeper, 'log'));
+    const keepers = this.#keepers;
+    const announced = JSON.stringify(keepers);
+    if (announced !== this.#reported) this.#port.outcome().updates.push({ type: 'keepers', keepers });
+    this.#reported = announced;
+    if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => this.#friends.includes(id)));
+  }
+
+  /**
+   * The keepers as the app sees them. `hasAll` waits for this device's mailbox items, without which members cannot find
+   * the keeper's new store after a key rotation, and for a running redaction.
+   */
+  get #keepers(): readonly Keeper[] {
+    return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
+      id,
+      hasAll: hasAll && !this.#mail.isWaiting(id) && this.#uploads?.isBusy(id) !== true,
+    }));
+  }
+
+  /**
+   * Posts a new secret to the members' mailboxes, after this device has rotated the group key. Offline members need the
+   * secret to find the group's next store at a keeper.
+   */
+  writeSecrets(): void {
+    this.#mail.writeSecrets();
+  }
+
+  /** Posts this device's goodbye to mailboxes at keepers. Call it after this device has left. */
+  writeGoodbye(): void {
+    this.#mail.writeGoodbye();
+  }
+
+  /**
+   * Asks members for newer secrets, through their mailboxes at keepers. Call it after a restore from a backup: the
+   * group key may have rotated since, and then members no longer use the keeper's store that this device knows.
+   */
+  askForSecrets(): void {
+    this.#mail.askForSecrets();
+  }
+
+  /** Answers a member's mailbox item, if it needs an answer. @param item its content, which must be merged already */
+  answer(item: readonly Uint8Array[]): void {
+    this.#mail.answer(item);
+    // The answer is sent now, since the user may close the app before the next tick.
+    this.run(() => undefined);
+  }
+
+  /** Notes a friend's addresses, to publish them for the other members. */
+  introduced(keeper: PeerId, addresses: unknown): void {
+    // After an upgrade, only the core of v3 writes to the shared map. A write by this older core would reuse a sequence
+    // number of the map.
+    if (this.#port.members.isUpgraded !== true) this.#port.announced.introduced(keeper, addresses);
+  }
+
+  /** Notes that a keeper refused a mailbox item, or was gone before it got one. */
+  returned(keeper: PeerId): void {
+    this.#mail.postFailed(keeper);
+  }
+
+  /** Chooses the keepers anew. @param friends the peers that the user has added */
+  befriend(friends: readonly PeerId[]): void {
+    this.#friends = friends;
+    this.review();
+  }
+
+  reviewSoon(reason: ReviewReason): void {
+    this.#due.add(reason);
+  }
+
+  /**
+   * Call it after each event. It chooses the keepers anew if `reviewSoon` has asked for that. A change at the
+   * neighbours matters only while the app shares a replica.
+   */
+  reviewIfDue(): void {
+    if (!this.#due.has('told') && !(this.#due.has('neighbours') && this.#port.shared.size > 0)) return;
+    this.#due.clear();
+    this.review();
+  }
+
+  /**
+   * Chooses the keepers. All members rank friends in the same order. Call it when the members, the secrets, or the
+   * replicas that neighbours have open have changed.
+   */
+  review(): void {
+    const { our, members, ring, sync, shared, now } = this.#port;
+    const inside = [...members.members.values()].filter(({ isIn }) => isIn);
+    // A device that has left by itself still needs keepers, to deliver its goodbye.
+    const isOurs = members.members.has(our) && !members.isRemoved(our);
+    const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
+    const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
+    // Friends are ranked by a cheap integer hash, since a store id costs several hashes, and a user may have thousands.
+    const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
+    const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
+    ranked.sort((a, b) => a.rank - b.rank);
+    const announced = isNeeded ? this.#findAnnounced() : [];
+    this.isAsking = ranked.length + announced.length > 0;
+    const helpers = sync.neighbours.filter(
+      (peer) => isNeeded && members.mayRead(peer) && [...shared].some((name) => sync.lacks(peer, name)),
+    );
+    const asked = [
+      ...(isNeeded ? [our] : []),
+      ...helpers.slice(0, MAX_MEMBERS),
+      ...ranked.slice(0, MAX_ASKED).map(({ peer }) => peer),
+      ...announced,
+    ];
+    this.run((keeperSync) => keeperSync.use(asked, now()));
+  }
+
+  /** Whether a former member wrote messages that count, and that have not arrived. A keeper may have them. */
+  #lacksFinalMessages(): boolean {
+    const gone = [...this.#port.members.members.values()].filter(({ isIn }) => !isIn);
+    return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;
+  }
+
+  /** The announced and former keepers that are no friends of this user. It requests links to them. */
+  #findAnnounced(): readonly PeerId[] {
+    const { announced, outcome } = this.#port;
+    const all = this.#former?.beside(announced.all) ?? [...announced.all];
+    const others = all.filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
+    return others.slice(0, MAX_ANNOUNCED).map(([keeper, addresses]) => {
+      const text = addresses.join();
+      if (this.#found.get(keeper) !== text) outcome().keeperRequests.push({ type: 'find', keeper, addresses });
+      this.#found.set(keeper, text);
+      this.#mail.noteStore(keeper, false);
+      return keeper;
+    });
+  }
+
+  #isInside(keeper: PeerId): boolean {
+    return keeper === this.#port.our || this.#port.members.isIn(keeper);
+  }
+}

@@ -1,0 +1,298 @@
+/** A member's view of the group's encrypted stores at keepers, and of their chains, for `keeper-sync.ts`. Sans-I/O. */
+import { backoff } from '../../../base/util/backoff.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { PART_BYTES } from '../server/wire.ts';
+import type { ChainState } from '../server/wire.ts';
+import type { ChainItem } from './chain-format.ts';
+import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
+
+/** The largest delta: 4 MiB, as between members. */
+export const MAX_DELTA_BYTES: number = 4 * 2 ** 20;
+const MAX_PARTS: number = MAX_DELTA_BYTES / PART_BYTES;
+/** The backoff of a chain after a fault, in ms. It doubles with each fault, and resets after an hour without one. */
+const REST_MS = 1_000;
+const MAX_REST_MS: number = 24 * 60 * 60 * 1000;
+export const WELL_MS: number = 60 * 60 * 1000;
+
+/** The id and keys of the group's store at one keeper. Only members can derive them. */
+export interface KeeperStoreKeys {
+  /** The store's id, in 32 hex digits. It is a capability: any peer that knows it may use the store. */
+  readonly id: string;
+  chain(name: string): ChainKeys;
+}
+
+export interface ChainKeys {
+  /** The chain's id, in 16 hex digits. It does not reveal the name of the replica. */
+  readonly id: string;
+  readonly key: Uint8Array;
+  /**
+   * A keyed hash of an encoded summary, in 16 hex digits. Only members can compute it, and they compare it to skip
+   * reading a chain.
+   */
+  mark(content: Uint8Array): string;
+  /** Encrypts an item or a summary. @param nonce random by default */
+  seal(content: Uint8Array, nonce?: Uint8Array): Uint8Array;
+  /** Decrypts an item or a summary. @returns `undefined` for altered bytes, and for those of another chain */
+  open(bytes: Uint8Array): Uint8Array | undefined;
+}
+
+/** A read position in a chain: the last item that this device has read, or need not read. */
+export type ChainCursor = readonly [number: number, tip: string];
+
+/** One part of a delta that is being uploaded, with its keeper, its store, and its position in the chain. */
+export interface Upload {
+  readonly keeper: PeerId;
+  readonly shelf: string;
+  readonly chain: ChainKeys;
+  /** The number that the item gets in its chain. */
+  readonly number: number;
+  /** The index of this part in the delta, from 0. */
+  readonly part: number;
+  readonly parts: number;
+  readonly delta: Uint8Array;
+}
+
+export type ChainJob =
+  | { readonly type: 'ask'; untilMs: number }
+  | {
+      readonly type: 'read';
+      untilMs: number;
+      readonly after: number;
+      /** The hash of the last item received. */
+      tip: string;
+      bytes: number;
+    }
+  | {
+      readonly type: 'put';
+      untilMs: number;
+      readonly bytes: Uint8Array;
+      /** The summary of the chain after this upload. */
+      readonly summary: unknown;
+      /**
+       * True if `summary` may be uploaded as the chain's summary. False after a faulty read, when this device may lack
+       * items that the chain has.
+       */
+      readonly isSure: boolean;
+      /** True if the delta is a snapshot of the replica, which supersedes all earlier items. */
+      readonly isWhole: boolean;
+      /** How many parts of the delta were sent, each as one item. */
+      sent: number;
+      after: string;
+      /** The number and hash of the item that was sent last. */
+      place: ChainCursor;
+    };
+
+export interface RemoteStore {
+  readonly keeper: PeerId;
+  readonly sealed: KeeperStoreKeys;
+  /** True if the keeper is a member of the group. */
+  readonly isInside: boolean;
+  /** True if the store is from before a key rotation. It is only read to its end. */
+  isOld: boolean;
+  /** True if a member has made the store at the keeper read-only, as after a key rotation. */
+  isClosed: boolean;
+  /** True after a new link, until the keeper has sent the store's full state. */
+  isFresh: boolean;
+  /** The state that the keeper reports for each chain, by chain id. `undefined` without a link. */
+  states: Map<string, ChainState> | undefined;
+  /** The chains, by replica name. */
+  readonly chains: Map<string, RemoteChain>;
+  /**
+   * The final summaries of the chains in the store from before the last key rotation, by replica name. This store's
+   * chains begin there.
+   */
+  readonly before: Map<string, unknown>;
+  /** The ticks for which this device has waited in vain for the keeper. `Infinity` after a refusal. */
+  idle: number;
+  /** When a fault of this store was last reported to the app, in ms. */
+  accusedMs: number;
+}
+
+export interface RemoteChain {
+  readonly name: string;
+  readonly sealed: ChainKeys;
+  /** When the chain's tip last changed, in ms. */
+  changedMs: number;
+  /** The summary of the chain's content. `null` means empty, and `undefined` that it has to be fetched. */
+  summary: unknown;
+  /**
+   * True if the chain has items that its summary does not cover, because a member is uploading a delta in parts, or
+   * broke off.
+   */
+  isOpen: boolean;
+  read: ChainCursor;
+  /** The parts received so far of an incomplete delta. */
+  parts: Uint8Array[];
+  /** True if items were missing or altered since this read began. */
+  isBroken: boolean;
+  /** When to read the whole chain again after a fault, in ms. 0 during that read, and `Infinity` without a fault. */
+  againMs: number;
+  job: ChainJob | undefined;
+  /** A cache of the last summary whose keyed hash, the mark, was computed. */
+  marked: { readonly summary: unknown; readonly mark: string } | undefined;
+  /** The chain's summary after this device's last upload, to detect that the keeper has lost that upload. */
+  claimed: unknown;
+  /** True if the chain's next read or upload must not wait for a tick. */
+  isUrgent: boolean;
+  /** True if the chain at the keeper has everything that this device has of the replica. */
+  isDone: boolean;
+  /**
+   * True if this device is about to close the replica, so that the store that it hosts for members needs the last
+   * changes.
+   */
+  isLeaving: boolean;
+  /**
+   * The number of recent timeouts, refusals and corrupt reads on this chain, which sets its backoff. `faultMs` is the
+   * time of the last one.
+   */
+  faults: number;
+  faultMs: number;
+  restUntilMs: number;
+}
+
+export const START: ChainCursor = [0, ''];
+const EMPTY: ChainState = [0, '', '', 0, false];
+
+export function remoteStoreOf(keeper: PeerId, sealed: KeeperStoreKeys, isInside: boolean): RemoteStore {
+  return {
+    keeper,
+    sealed,
+    isInside,
+    isOld: false,
+    isClosed: false,
+    isFresh: false,
+    states: undefined,
+    chains: new Map(),
+    before: new Map(),
+    idle: 0,
+    accusedMs: -Infinity,
+  };
+}
+
+/**
+ * A chain's initial state.
+ * @param read the saved cursor
+ * @param isAgain whether to read the whole chain again
+ */
+export function chainIn(sealed: ChainKeys, name: string, read: ChainCursor, isAgain: boolean): RemoteChain {
+  return {
+    name,
+    sealed,
+    changedMs: -Infinity,
+    summary: undefined,
+    isOpen: false,
+    read,
+    parts: [],
+    isBroken: false,
+    againMs: isAgain ? -Infinity : Infinity,
+    job: undefined,
+    marked: undefined,
+    claimed: undefined,
+    isUrgent: true,
+    isDone: false,
+    isLeaving: false,
+    faults: 0,
+    faultMs: 0,
+    restUntilMs: 0,
+  };
+}
+
+export function chainOf(store: RemoteStore | undefined, id: string): RemoteChain | undefined {
+  for (const chain of store?.chains.values() ?? []) if (chain.sealed.id === id) return chain;
+  return undefined;
+}
+
+/** The state that the keeper reports for a chain. */
+export function stateOf({ states }: RemoteStore, { sealed }: { readonly sealed: Pick<ChainKeys, 'id'> }): ChainState {
+  return states?.get(sealed.id) ?? EMPTY;
+}
+
+export function isBehind(store: RemoteStore, chain: RemoteChain): boolean {
+  return chain.read[1] !== stateOf(store, chain)[1];
+}
+
+/** Whether this device has the whole chain, and knows its summary. */
+export function isFinished(store: RemoteStore, chain: RemoteChain): boolean {
+  return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(store, chain);
+}
+
+/** Whether this device has read all chains of a store, or the keeper has refused the subscription. */
+export function isExhausted(store: RemoteStore): boolean {
+  const { states, chains, idle } = store;
+  return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(store, chain));
+}
+
+/** Whether any member has written to the chain. */
+export function hasBegun([number, , mark]: ChainState): boolean {
+  return number > 0 || mark !== '';
+}
+
+export function hasSomething({ states }: RemoteStore): boolean {
+  return [...(states?.values() ?? [])].some(hasBegun);
+}
+
+/** The number of puts that a delta needs. An empty delta needs one, for the summary. */
+export function partsIn(bytes: Uint8Array): number {
+  return Math.max(1, Math.ceil(bytes.length / PART_BYTES));
+}
+
+/**
+ * The summary of a chain after this delta. That is `ours`, unless the delta was cut at the size limit.
+ * @returns `undefined` if the replica cannot tell
+ */
+export function summaryAfter(
+  replica: Replica | PartialReplica,
+  before: unknown,
+  delta: Uint8Array,
+  ours: unknown,
+): unknown {
+  if (delta.length < MAX_DELTA_BYTES / 2) return ours;
+  if ('summaryAfter' in replica) return replica.summaryAfter(before, MAX_DELTA_BYTES) ?? ours;
+  return replica.missing(before, 2 * MAX_DELTA_BYTES)?.length === delta.length ? ours : undefined;
+}
+
+/**
+ * Whether an item continues the hash chain. The first item read needs no predecessor, since earlier ones may have been
+ * evicted, and neither does a snapshot.
+ */
+export function comesNext(
+  { before = '', isWhole, content }: ChainItem,
+  { after, tip }: Extract<ChainJob, { type: 'read' }>,
+): boolean {
+  return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
+}
+
+/** Whether a delta is within the size limit for one upload, and the resulting summary is known. */
+export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }>): boolean {
+  return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
+}
+
+/**
+ * Whether a chain may hold data that this device lacks. Data that the summary lists as pruned count, too, since the
+ * chain may still have their items.
+ */
+export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
+  return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
+}
+
+/** Notes that the keeper needs nothing more from this device for the chain. */
+export function markDone(chain: RemoteChain, summary: unknown = chain.summary): void {
+  Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
+}
+
+/** Notes that the keeper lacks data that this device has, by any author, and does not get them now. */
+export function markIncomplete(chain: RemoteChain): void {
+  chain.isDone = false;
+}
+
+/** Pauses all requests for the chain after a fault. */
+export function backOff(chain: RemoteChain, nowMs: number): void {
+  chain.restUntilMs = nowMs + nextBackoffMs(chain, nowMs);
+}
+
+/** Counts a fault of the chain. @returns the exponential backoff that follows it, in ms */
+export function nextBackoffMs(chain: RemoteChain, nowMs: number): number {
+  chain.faults = nowMs > chain.faultMs + WELL_MS ? 1 : chain.faults + 1;
+  chain.faultMs = nowMs;
+  return backoff(REST_MS, chain.faults, MAX_REST_MS);
+}

@@ -1,0 +1,47 @@
+/**
+ * Encrypts items so that a keeper lets only this device replace them, and recognises such items. `uploader-proof.ts`
+ * has the keeper's check.
+ */
+import { concat } from '../../../base/util/concat.ts';
+import { primitives } from '../../../base/crypto/index.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { hashOfItem } from '../server/item-hash.ts';
+import { isUploadedBy, nonceOf } from '../server/uploader-proof.ts';
+import type { ChainKeys } from '../client/remote-store-state.ts';
+import { unwrap, wrap } from './replaceable-item.ts';
+import type { Unwrapped } from './replaceable-item.ts';
+
+export interface OwnItem {
+  readonly item: Uint8Array;
+  /**
+   * The hash of the item as it was first uploaded, before any replacement. The chain's next item links to this hash.
+   */
+  readonly tip: string;
+  /** Proves to the keeper that this device uploaded the item. */
+  readonly salt: string;
+}
+
+export function sealOwn(chain: ChainKeys, our: PeerId, item: Unwrapped): Uint8Array {
+  const content = wrap(item);
+  return chain.seal(content, nonceOf(our, saltOf(chain, content)));
+}
+
+/** Decrypts an item of this device. @returns `undefined` for the item of another device, and for altered bytes */
+export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnItem | undefined {
+  const content = chain.open(sealed);
+  if (content === undefined) return undefined;
+  const salt = saltOf(chain, content);
+  const { item, tip = hashOfItem(sealed) } = unwrap(content);
+  return isUploadedBy(sealed, our, salt) ? { item, tip, salt } : undefined;
+}
+
+/**
+ * A keyed hash of the plaintext, as in SIV: no two plaintexts share a nonce, and the uploader can recompute the salt
+ * instead of storing it.
+ */
+function saltOf({ key }: ChainKeys, content: Uint8Array): string {
+  const tag = new TextEncoder().encode('hearsay/1 keeper salt\0');
+  return primitives()
+    .sha256Hex(concat([tag, key, content]))
+    .slice(0, 32);
+}

@@ -1,0 +1,347 @@
+/**
+ * The part of a group's core that changes its membership log and its keys: it signs this device's statements, merges
+ * those of others, and rotates the key. `membership-log.ts` decides what the statements mean.
+ */
+import { assert } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
+import type { GroupEvent } from '../group.ts';
+import { boxPublicKeyOf, openBox } from '../keys/sealed-box.ts';
+import type { Entry } from '../messages/message-log.ts';
+import type { Member, MembershipLog, OwnProfile } from './membership-log.ts';
+import type { EventOutcome } from '../core/event-outcome.ts';
+import { peopleIn } from './devices-by-person.ts';
+import { RotationSchedule } from '../keys/rotation-schedule.ts';
+import type { EpochStart } from '../keys/rotation-schedule.ts';
+import { MAILBOX_SECRET, KEY_ROTATION } from '../core/saved-group.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
+import type { AntiEntropy } from '../sync/anti-entropy.ts';
+import { listOf } from '../messages/wire.ts';
+
+export interface GroupMembersPort {
+  readonly our: PeerId;
+  readonly profile: OwnProfile;
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly members: MembershipLog;
+  readonly ring: Keyring;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
+  readonly keepers: GroupKeepers;
+  now(): number;
+  /** Collects the effects of the current event. */
+  outcome(): EventOutcome;
+  sign(body: unknown): Uint8Array;
+  isGenuine(signed: Uint8Array): boolean;
+  newSecret(): Uint8Array;
+  /** The sequence number of the last message by `device` that this node has. */
+  lastMessageOf(device: PeerId): number;
+  /**
+   * Called after the members have changed.
+   * @param inside the neighbours who were members before
+   * @returns the messages that stopped counting
+   */
+  changed(inside: readonly PeerId[]): readonly Entry[];
+  /** Called after {@link GroupMembers.introduce} has signed something, such as a profile. */
+  introduced(): void;
+}
+
+export class GroupMembers {
+  readonly #port: GroupMembersPort;
+  readonly #members: MembershipLog;
+  readonly #rotation: RotationSchedule;
+  /** This device's X25519 key for sealed boxes. The next field caches its public half. */
+  #boxSecretKey: Uint8Array | undefined;
+  #boxPublicKey: Uint8Array | undefined;
+  /**
+   * Whether this device was a member after the last merge of statements, with no removal of it waiting to be repeated
+   * (see `MembershipLog.suspended`).
+   */
+  isIn: boolean;
+  /**
+   * Counts the changes of the members and of the epoch secrets. After each change, broadcasts that were unreadable may
+   * have become readable.
+   */
+  keyChanges = 0;
+
+  /** The saved statements must be in `port.members` already. */
+  constructor(port: GroupMembersPort) {
+    this.#port = port;
+    this.#members = port.members;
+    this.#boxSecretKey = port.saved.get(MAILBOX_SECRET) as Uint8Array | undefined;
+    this.#rotation = new RotationSchedule(port.our, port.saved.get(KEY_ROTATION) as EpochStart | undefined);
+    this.isIn = this.#isActive(port.our);
+  }
+
+  /** Whether a neighbour takes this device for a member, and this device has caught up with it. */
+  get isInStep(): boolean {
+    return this.#port.sync.isCaughtUp && this.#port.sync.hasSummary('secrets');
+  }
+
+  /** Signs overdue statements, and rotates the key if that is due. Call it every few seconds. */
+  tick(): void {
+    this.introduce();
+    this.#rotateIfDue();
+  }
+
+  /**
+   * Signs a grant for a device, unless it is a member.
+   * @param before the devices that used the same invite link earlier. If one of them was removed, the link admits
+   *   nobody else
+   */
+  admit(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
+    if (this.#isActive(device)) return;
+    if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
+    this.#grant(device, isOwn, name, false);
+  }
+
+  /**
+   * Signs a grant for another device of the user, without asking the user. A concurrent removal of the device prevails.
+   */
+  claim(device: PeerId, name: string): void {
+    this.#grant(device, true, name, true);
+  }
+
+  #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
+    if (!this.isIn || !this.#members.mayAdd(isOwn)) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
+    if (!isOwn && this.#members.roles?.mayInvite === false) return this.#refuse('may-not-invite');
+    this.publish(this.#members.admit(device, isOwn, name, this.#port.now(), isAutomatic));
+  }
+
+  /**
+   * The reason why this device cannot remove these devices, if there is one. The last removal of its quota is reserved
+   * for leaving.
+   */
+  refusalToRemove(devices: readonly PeerId[]): string | undefined {
+    if (!this.isIn) return 'not-a-member';
+    if (new Set([...devices, this.#port.our]).size > this.#members.removalsLeft) return 'no-removals-left';
+    return devices.every((one) => this.#members.mayRemove(one)) ? undefined : 'not-yours';
+  }
+
+  /** Makes the core's current event fail with a refusal, unless this device can remove these devices. */
+  expectRemovable(devices: readonly PeerId[]): void {
+    const refusal = this.refusalToRemove(devices);
+    if (refusal !== undefined) this.#refuse(refusal);
+  }
+
+  /**
+   * Removes devices, perhaps this one. If this device stays, the group key rotates.
+   * @param unseen ids of grants that the devices signed for backups. No member has seen them, and they stay valid
+   */
+  remove(devices: readonly PeerId[], unseen: readonly string[]): void {
+    const { our, keepers, now, lastMessageOf } = this.#port;
+    const refusal = this.refusalToRemove(devices);
+    if (refusal !== undefined) return this.#refuse(refusal);
+    // Remove this device last, since it can sign nothing after its own removal.
+    const inOrder = [...devices].sort((a, b) => Number(a === our) - Number(b === our));
+    const last = new Map(inOrder.map((device) => [device, lastMessageOf(device)] as const));
+    this.#publishWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
+    assert(!devices.some((device) => this.#members.isIn(device)), 'a removal that was allowed ends its devices');
+    if (this.isIn) return;
+    keepers.writeGoodbye();
+    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
+  }
+
+  /** Ends the grant of a backup that nobody has used. The backup file holds the group key, so the group key rotates. */
+  revoke(grant: string): void {
+    if (!this.isIn) return this.#refuse('not-a-member');
+    if (this.#members.removalsLeft <= 1) return this.#refuse('no-removals-left');
+    if (this.publish(this.#members.revoke(grant))) this.rotate();
+  }
+
+  /**
+   * Rotates the group key if a former member may have it. Call it before this device encrypts anything new. A device
+   * that leaves cannot make the next key, so the first member that writes or runs {@link tick} does. If all members
+   * rotated at once, a large group would get hundreds of secrets.
+   */
+  rotateIfStale(): void {
+    const { our, ring } = this.#port;
+    if (this.isIn && this.#members.isKeyStale && ring.current !== undefined && this.#members.mayRead(our))
+      this.rotate();
+  }
+
+  /**
+   * Opens a sealed box from a keeper's mailbox, and merges its epoch secrets and statements. A box without secrets is a
+   * request for them.
+   * @returns whether the box is for this device
+   */
+  receiveSealedBox(letter: Uint8Array): boolean {
+    const { ring, sync, keepers, isGenuine } = this.#port;
+    const content = this.#boxSecretKey && openBox(this.#boxSecretKey, letter, ring.sealedBoxTag);
+    if (content === undefined) return false;
+    const list = listOf(content);
+    const isNews = list.filter((one) => ring.add(one)).length > 0;
+    if (!this.merge(list.filter((one) => isGenuine(one))) && isNews) this.useSecrets();
+    sync.changed();
+    keepers.answer(list);
+    return true;
+  }
+
+  /**
+   * Merges statements into the membership log, saves that log, derives the group key anew, and reports changes of the
+   * members to the app.
+   * @param statements with verified signatures
+   * @returns whether any was new
+   */
+  merge(statements: readonly Uint8Array[]): boolean {
+    const { our, sync, outcome } = this.#port;
+    const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
+    const { members: before, suspended, isUpgraded: wasUpgraded } = this.#members;
+    const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter(
+      (one) => !this.#members.has(this.#members.idOf(one)),
+    );
+    if (!this.#members.merge([...statements, ...goodbyes])) return false;
+    this.#save('roll', [...this.#members.signed(false).values(), ...this.#members.signed(true).values()]);
+    this.useSecrets();
+    const dropped = this.#port.changed(inside);
+    outcome().updates.push({ type: 'people', people: peopleIn(this.#members) });
+    if (wasUpgraded === false && this.#members.isUpgraded === true) outcome().updates.push({ type: 'moved' });
+    const wasIn = this.isIn;
+    this.isIn = this.#isActive(our);
+    if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
+    if (this.isIn) this.#reportLosses(before, dropped);
+    if (this.isIn && !wasIn) this.introduce();
+    this.#reportUndone(this.#members.suspended.filter((device) => !suspended.includes(device)));
+    return true;
+  }
+
+  /** Imports epoch secrets from the topic that the group had before its upgrade, if a statement names them. */
+  importSecrets(secrets: readonly Uint8Array[]): void {
+    const { ring, sync } = this.#port;
+    if (!ring.addNamed(secrets, this.#members.secrets)) return;
+    this.useSecrets();
+    sync.changed();
+  }
+
+  /** Signs the statement that upgrades the group to protocol v3, unless a member has done so. */
+  announceUpgrade(): void {
+    const { keepers, now } = this.#port;
+    if (!this.isIn || this.#members.isUpgraded !== false) return;
+    this.publish(this.#members.upgrade!());
+    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
+  }
+
+  useSecrets(): void {
+    const { ring, keepers } = this.#port;
+    const { secrets } = this.#members;
+    ring.use(secrets);
+    this.keyChanges += 1;
+    this.#save('secrets', ring.secrets(secrets));
+    keepers.review();
+  }
+
+  #isActive(device: PeerId): boolean {
+    return this.#members.isIn(device) && !this.#members.suspended.includes(device);
+  }
+
+  /**
+   * Warns the app of messages and grants that stopped counting: a removal keeps only those that its author had seen.
+   */
+  #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[]): void {
+    const counts = new Map<PeerId, number>();
+    for (const { author } of dropped) {
+      const person = before.get(author)?.person ?? author;
+      counts.set(person, (counts.get(person) ?? 0) + 1);
+    }
+    for (const [person, count] of counts)
+      this.#warn({
+        name: 'revoked',
+        person,
+        reason: `a removal deleted ${count} of this person's messages, because its author had not seen them`,
+      });
+    for (const { device, person, isIn } of before.values())
+      if (isIn && !this.#members.members.has(device))
+        this.#warn({
+          name: 'revoked',
+          person,
+          reason: 'a device of this person is out, because its admission stopped counting. It needs a new invite',
+        });
+  }
+
+  #reportUndone(devices: readonly PeerId[]): void {
+    if (devices.length === 0 || !this.isIn) return;
+    for (const person of new Set(devices.map((device) => this.#members.members.get(device)!.person)))
+      this.#warn({
+        name: 'removal-undone',
+        person,
+        reason:
+          'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
+      });
+    // `introduce` signs the undone removal again, if this device has the authority.
+    this.introduce();
+    // Perhaps only this device saw the removal take effect before it was undone. The `secret` statement of a key
+    // rotation records that fact, on disk and for the other members.
+    if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
+  }
+
+  /**
+   * Signs statements, merges each before it takes the next, and announces them to neighbours.
+   * @returns whether any was new
+   */
+  publish(statements: Iterable<object>): boolean {
+    let isNews = false;
+    for (const statement of statements) isNews = this.merge([this.#port.sign(statement)]) || isNews;
+    if (isNews) this.#port.sync.changed();
+    return isNews;
+  }
+
+  /** Publishes statements that may name a new epoch secret. Offline members get that secret in sealed boxes. */
+  #publishWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
+    const { ring, keepers, newSecret } = this.#port;
+    const before = this.#members.secrets.join();
+    const makeSecret = (): string => {
+      const secret = newSecret();
+      ring.add(secret);
+      return ring.hashOf(secret);
+    };
+    this.publish(make(makeSecret));
+    if (this.#members.secrets.join() !== before) keepers.writeSecrets();
+  }
+
+  /** Rotates the group key. Call it only while this device is a member. */
+  rotate(): void {
+    this.#publishWithSecret((makeSecret) => this.#members.rotateKey(makeSecret));
+    assert(
+      !this.#members.isKeyStale || !this.#members.mayRead(this.#port.our),
+      'a new key excludes everybody who is out',
+    );
+  }
+
+  /** Rotates the group key monthly, and sooner if this device has lacked a current epoch secret for some minutes. */
+  #rotateIfDue(): void {
+    const { ring, sync, keepers, now } = this.#port;
+    const { secrets, members } = this.#members;
+    const since = this.#rotation.observe(secrets.join(), now());
+    if (since !== undefined) this.#save(KEY_ROTATION, since);
+    const isShared = [...members.values()].filter(({ isIn }) => isIn).length > 1;
+    if (!isShared || !this.isIn) return;
+    if (this.#rotation.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
+  }
+
+  /**
+   * Signs the statements that are due from this device: its `agree` and its profile, removals that confirm the goodbyes
+   * of others, and removals that replace undone ones.
+   */
+  introduce(): void {
+    const { profile, saved, keepers, now, newSecret } = this.#port;
+    // A device makes its sealed-box key with its first statement. So a saved membership log without that key came from
+    // a backup.
+    const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
+    const key = (): Uint8Array => {
+      if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));
+      return (this.#boxPublicKey ??= boxPublicKeyOf(this.#boxSecretKey));
+    };
+    if (this.publish(this.#members.introduce(profile, now(), key))) this.#port.introduced();
+    if (isFromBackup) keepers.askForSecrets();
+  }
+
+  #save(key: string, value: unknown): void {
+    this.#port.outcome().saves.push([key, value]);
+  }
+
+  #refuse(reason: string): void {
+    this.#port.outcome().refused ??= reason;
+  }
+
+  #warn(event: GroupEvent): void {
+    this.#port.outcome().updates.push({ type: 'event', event });
+  }
+}

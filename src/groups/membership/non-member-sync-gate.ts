@@ -1,0 +1,165 @@
+/**
+ * Gates anti-entropy with neighbours who are not known to be members: removed devices, and newcomers whose grant has
+ * not arrived. They get only the statements that prove that they are out, or that this device is in. Their other
+ * messages are queued until they turn out to be members. Sans-I/O.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { backoff } from '../../base/util/backoff.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import type { MembershipLog } from './membership-log.ts';
+import { idsOf } from '../sync/built-in-replicas.ts';
+import { partsOf } from '../sync/anti-entropy.ts';
+import type { SyncMessage } from '../sync/anti-entropy.ts';
+
+/** The replica that holds the membership log. It is the only one that non-members can exchange. */
+export const MEMBERSHIP_REPLICA = 'roll';
+/**
+ * The grace period in which a device that has left may still deliver its last messages, in calls of `NonMembers.tick`
+ * (our choice: 5 to 10 s).
+ */
+const LEAVE_GRACE_TICKS = 2;
+/**
+ * The most non-members whose anti-entropy messages are queued, and the most messages in each queue (our choice: more
+ * than arrive at once).
+ */
+const MAX_WAITING = 16;
+
+const FIRST_PAUSE_TICKS = 2;
+/**
+ * The longest back-off before a removed neighbour is offered the proof of its removal again, in ticks (our choice: five
+ * minutes).
+ */
+const MAX_PAUSE_TICKS = 64;
+
+export interface NonMembersPort {
+  readonly members: MembershipLog;
+  send(to: PeerId, message: SyncMessage): void;
+  /** Drops the anti-entropy state of a neighbour. */
+  forget(peer: PeerId): void;
+}
+
+export class NonMembers {
+  readonly #port: NonMembersPort;
+  readonly #members: MembershipLog;
+  readonly #waiting = new Map<PeerId, readonly SyncMessage[]>();
+  /** Neighbours who have left by themselves, each with the remaining ticks of its grace period. */
+  readonly #leaving = new Map<PeerId, number>();
+
+  /**
+   * Removed neighbours whose summaries do not list their removal yet, each with a back-off for offering it again. A
+   * neighbour with a full disk may have failed to save the removal.
+   */
+  readonly #unaware = new Map<PeerId, { retries: number; ticks: number }>();
+
+  constructor(port: NonMembersPort) {
+    this.#port = port;
+    this.#members = port.members;
+  }
+
+  /**
+   * Whether this anti-entropy message may be sent to the neighbour: a non-member gets no `have`. Each replica checks a
+   * non-member's `want` itself.
+   */
+  mayGet(peer: PeerId, { type }: SyncMessage): boolean {
+    return type !== 'have' || !this.#members.isOutside(peer);
+  }
+
+  /**
+   * Offers new non-members the proof of their removal, or starts the grace period of those who left. Call it after the
+   * members have changed.
+   * @param inside the neighbours who were members before
+   */
+  membersChanged(inside: readonly PeerId[]): void {
+    // A queued non-member may just have sent its grant, from which this device can now prove why it is no member.
+    for (const peer of this.#waiting.keys())
+      if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
+    for (const peer of inside.filter((one) => this.#members.isOutside(one)))
+      if (this.#members.members.has(peer) && !this.#members.isRemoved(peer)) this.#leaving.set(peer, LEAVE_GRACE_TICKS);
+      else this.#turnAway(peer);
+  }
+
+  /**
+   * Offers removed neighbours the proof of their removal again when their back-off is over, and ends grace periods.
+   * Call it every few seconds.
+   */
+  tick(): void {
+    for (const [peer, wait] of this.#unaware) {
+      if (!this.#members.isOutside(peer)) this.#unaware.delete(peer);
+      else if ((wait.ticks -= 1) <= 0) {
+        wait.retries += 1;
+        wait.ticks = backoff(FIRST_PAUSE_TICKS, wait.retries, MAX_PAUSE_TICKS);
+        this.#offerProof(peer);
+      }
+    }
+    for (const [peer, ticks] of this.#leaving) {
+      this.#leaving.set(peer, ticks - 1);
+      if (ticks > 1) continue;
+      this.#leaving.delete(peer);
+      if (this.#members.isOutside(peer)) this.#turnAway(peer);
+    }
+  }
+
+  /**
+   * Stops the retries for a neighbour whose link has ended. The neighbour gets the proof of its removal on its next
+   * link.
+   */
+  left(peer: PeerId): void {
+    this.#unaware.delete(peer);
+  }
+
+  /**
+   * Filters a neighbour's anti-entropy message, and queues what must wait until the sender is known to be a member.
+   * @returns the part of the message that anti-entropy may process now, if any
+   */
+  receive(from: PeerId, message: SyncMessage): SyncMessage | undefined {
+    if (message.type === 'hello' || !this.#members.isOutside(from)) return message;
+    const isLeaving = this.#leaving.has(from);
+    if (message.type === 'give') return isLeaving || message.name === MEMBERSHIP_REPLICA ? message : undefined;
+    if (message.type === 'want' && message.name === MEMBERSHIP_REPLICA) return this.#sendProof(from);
+    // A newcomer whose grant has not arrived asks again if it gets no answer.
+    if (message.type === 'want' && message.name !== '') return this.#members.members.has(from) ? message : undefined;
+    if (message.type === 'want') this.#offerProof(from);
+    else if (isLeaving) return message;
+    const before = this.#waiting.get(from) ?? [];
+    this.#waiting.delete(from);
+    this.#waiting.set(from, [...before, message].slice(-MAX_WAITING));
+    keepNewest(this.#waiting, MAX_WAITING);
+    if (message.type === 'want') return undefined;
+    const { [MEMBERSHIP_REPLICA]: summary } = message.summaries;
+    const known = new Set(idsOf(summary));
+    if (known.has([...this.#members.proofFor(from).keys()].at(-1) ?? '')) this.#unaware.delete(from);
+    return summary === undefined ? undefined : { type: 'have', summaries: { [MEMBERSHIP_REPLICA]: summary } };
+  }
+
+  /** Drains the queued messages of neighbours who have become members. */
+  *admitted(): Iterable<readonly [from: PeerId, message: SyncMessage]> {
+    for (const [peer, messages] of this.#waiting) {
+      if (this.#members.isOutside(peer)) continue;
+      this.#waiting.delete(peer);
+      for (const message of messages) yield [peer, message];
+    }
+  }
+
+  #turnAway(peer: PeerId): void {
+    this.#port.forget(peer);
+    this.#offerProof(peer);
+  }
+
+  /** Sends a non-member the ids of the statements that it may request. */
+  #offerProof(peer: PeerId): void {
+    if (this.#members.isRemoved(peer) && !this.#unaware.has(peer))
+      this.#unaware.set(peer, { retries: 0, ticks: FIRST_PAUSE_TICKS });
+    keepNewest(this.#unaware, MAX_WAITING);
+    this.#port.send(peer, {
+      type: 'have',
+      summaries: { [MEMBERSHIP_REPLICA]: [...this.#members.proofFor(peer).keys()] },
+    });
+  }
+
+  #sendProof(peer: PeerId): undefined {
+    const proof = [...this.#members.proofFor(peer).values()];
+    const bytes = proof.length === 0 ? new Uint8Array(0) : encodePayload(proof, Infinity);
+    for (const part of partsOf(MEMBERSHIP_REPLICA, bytes)) this.#port.send(peer, part);
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * Translates the statements of group protocol v1 and v2 into those of v3, whose evaluation then decides which count. In
+ * the creator's reign, and without a charter, the result is the members that v2 found.
+ * docs/protocol/appendix-upgrades.md specifies the translation.
+ *
+ * A translated statement keeps its id of 16 bytes. On the wire of v3, 16 zero bytes follow it. Sans-I/O.
+ */
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { translateV1, removalsIn } from '../v1/translation-to-v2.ts';
+import type { V1Roster } from '../v1/v1-roster.ts';
+import { bodyOf } from '../../keys/group-crypto.ts';
+import { CREATION } from '../statement-types.ts';
+import type { Add, Removal, SignedStatement } from '../statement-types.ts';
+import { groupBy } from '../v3/grant-tree.ts';
+
+/**
+ * Translates all v1 and v2 statements of a membership log into v3. The result does not depend on the order of the
+ * statements.
+ * @param roster has the statements of v1
+ * @param statements the statements of v2
+ */
+export function translated(roster: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
+  const all = [
+    ...translateV1(roster).statements.filter((one) => !isRemoval(one)),
+    // Each v1 removal is translated separately, since a removal of v3 may leave one of them valid and invalidate
+    // another.
+    ...roster.statements.flatMap((one) => removalsIn(roster.evaluatedGrants, [one])),
+    ...statements,
+  ];
+  const byId = new Map(all.map((one) => [one.id, one]));
+  const byPlace = groupBy(all, ({ statement }) => statement.place);
+  /**
+   * Translates an id in a removal's `keeps`. In v3 a removal also ends the link keys that its target granted, so a kept
+   * link key needs its own statements kept, too.
+   */
+  const withDependents = (id: string): readonly string[] => {
+    const one = byId.get(id);
+    if (one === undefined) return [id];
+    const isKey = isAdd(one) && one.statement.isKey === true;
+    return [one, ...((isKey && byPlace.get(id)) || [])].flatMap(idsOf);
+  };
+  return all.flatMap((one): readonly SignedStatement[] => {
+    if (isRemoval(one)) return partsOf(one, one.statement.keeps.flatMap(withDependents));
+    return isAdd(one) ? [grantOf(one), ...impliedAgreement(one, byPlace.get(one.id) ?? [])] : [one];
+  });
+}
+
+/**
+ * Synthesises the `agree` of a claimed device that has invited somebody without signing one. v2 allows that and v3 does
+ * not, so the people whom the device admitted would otherwise be lost.
+ * @param under the statements that were signed under the device's grant
+ */
+function impliedAgreement(
+  { id, statement: { isOwn, device, count } }: SignedStatement<Add>,
+  under: readonly SignedStatement[],
+): SignedStatement[] {
+  const statements = under.filter(({ by, statement }) => isOwn && by === device && statement.count > count);
+  const add = statements.some(({ statement }) => statement.type === 'agree') ? undefined : statements.find(isAdd);
+  return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
+}
+
+/** Translates an `add`. The decoder of v2 drops the `link` of a link key, which v3 needs, so this reads it again. */
+function grantOf(add: SignedStatement<Add>): SignedStatement {
+  const { link } = add.statement.isKey === true ? (bodyOf(add.signed) as { readonly link?: unknown }) : {};
+  return { ...add, statement: { ...add.statement, reign: CREATION, ...(isBytes(link) && { link }) } };
+}
+
+/** Splits a removal into one for each grant: a v3 removal ends one grant, and needs the authority for that one. */
+function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): readonly SignedStatement<Removal>[] {
+  const { place, count, device, upTo } = removal.statement;
+  const [ends, ids] = [endsOf(removal), idsOf(removal)];
+  const shared = { type: 'remove', place, count, keeps: [...kept, ...ids], upTo, knew: ends.length - 1 } as const;
+  return ends.map((grant, i) => ({
+    ...removal,
+    id: ids[i]!,
+    statement: { ...shared, ends: [grant], isRevocation: device === grant.repeat(2) },
+  }));
+}
+
+/**
+ * The ids of a statement's translations. A removal of several grants becomes one removal for each: all but the first
+ * get the id of their grant appended.
+ */
+function idsOf(one: SignedStatement): readonly string[] {
+  const others = isRemoval(one) ? endsOf(one).slice(1) : [];
+  return [one.id, ...others.map((grant) => one.id + (grant === CREATION ? 'f'.repeat(one.id.length) : grant))];
+}
+
+/** The well-formed grant ids that a removal ends. A removal of v1 may name any text. */
+function endsOf({ statement }: SignedStatement<Removal>): readonly string[] {
+  return [...new Set(statement.ends)].filter((grant) => grant === CREATION || /^[0-9a-f]{32}$/.test(grant));
+}
+
+function isAdd(one: SignedStatement): one is SignedStatement<Add> {
+  return one.statement.type === 'add';
+}
+
+function isRemoval(one: SignedStatement): one is SignedStatement<Removal> {
+  return one.statement.type === 'remove';
+}

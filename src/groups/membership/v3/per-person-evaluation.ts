@@ -1,0 +1,124 @@
+/** Decides which statements of one person count (docs/protocol/membership.md, "A turn", steps 2 to 4). Sans-I/O. */
+import { resolveConflicts } from '../conflict-resolution.ts';
+import type { Claim } from '../conflict-resolution.ts';
+import type { Forget, Removal, SignedStatement } from '../statement-types.ts';
+import { groupBy } from './grant-tree.ts';
+import type { GrantTree } from './grant-tree.ts';
+
+type Kind = SignedStatement['statement']['type'] | 'claim' | 'goodbye';
+
+/**
+ * The most statements of each kind that count under one grant. A negative quota keeps the newest, a positive one the
+ * oldest.
+ */
+export const QUOTAS: Readonly<Record<Kind, number>> = {
+  add: 512,
+  claim: 128,
+  goodbye: 2,
+  remove: 1_024,
+  restrict: 256,
+  release: 256,
+  // An offline device needs the oldest handover first. Those that it has accepted count through the `keeps` of the
+  // current succession, and use no quota.
+  succession: 16,
+  agree: -1,
+  forget: -1,
+  profile: -2,
+  secret: -2,
+  charter: -2,
+  unknown: -16,
+};
+
+export function isRemoval(signed: SignedStatement): signed is SignedStatement<Removal> {
+  return signed.statement.type === 'remove';
+}
+
+/** The row of {@link QUOTAS} for a statement. */
+export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
+  const { statement } = signed;
+  if (statement.type === 'add') return statement.isOwn ? 'claim' : 'add';
+  const isGoodbye = statement.type === 'remove' && tree.targetsOf(statement).includes(tree.placeOf(signed));
+  return isGoodbye ? 'goodbye' : statement.type;
+}
+
+/**
+ * Resolves the conflicts between the statements of one person's devices, such as mutual removals.
+ * @param candidates by grant, with the person's first grant first. Those of one grant are sorted by age
+ * @returns the ids of the candidates that survive the conflicts
+ */
+export function standingOf(
+  tree: GrantTree,
+  candidates: ReadonlyMap<string, readonly SignedStatement[]>,
+): ReadonlySet<string> {
+  const all = [...candidates.values()].flatMap((said) => [
+    ...said.filter(isRemoval).reverse(),
+    ...said.filter((one) => !isRemoval(one)),
+  ]);
+  const ids = new Set(all.map(({ id }) => id));
+  const goodbyes = all.filter((one) => tree.placeOf(one).isKey && kindOf(tree, one) === 'goodbye');
+  // Two people have used one link key, so neither gets in. A link key cannot claim devices, so all these goodbyes are
+  // under one grant.
+  if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
+  const attackedBy = (removal: SignedStatement): readonly string[] => {
+    if (!isRemoval(removal)) return [];
+    const cut = tree.targetsOf(removal.statement).flatMap(({ id }) => candidates.get(id) ?? []);
+    const spared = new Set(cut.length === 0 ? [] : [removal.id, ...removal.statement.keeps]);
+    return cut.filter(({ id }) => !spared.has(id)).map(({ id }) => id);
+  };
+  const claims = all.map((one): Claim => {
+    const { place } = one.statement;
+    return { id: one.id, ...(ids.has(place) && { needs: place }), excludes: new Set(attackedBy(one)) };
+  });
+  return claims.every(({ excludes }) => excludes.size === 0) ? ids : resolveConflicts(claims, firstOfCircle);
+}
+
+/**
+ * Picks the statement that wins a cycle of conflicts: the first one in a cycle that depends on nothing outside itself,
+ * which is a source of the graph's condensation. A statement that only waits for a cycle must not decide it, since its
+ * device may have removed nobody.
+ */
+function firstOfCircle(undecided: readonly Claim[]): Claim {
+  const needing = groupBy(undecided, ({ needs }) => needs);
+  const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
+  let root = undecided[0]!;
+  // Search from each unreached statement in turn. No earlier search reaches the root of the last search, so all that
+  // this root depends on also depends on the root.
+  for (root of unreached.values()) {
+    const reached = [root];
+    const reach = (id: string): void => {
+      if (unreached.has(id)) reached.push(unreached.get(id)!);
+      unreached.delete(id);
+    };
+    unreached.delete(root.id);
+    for (const { id, excludes } of reached) {
+      excludes.forEach(reach);
+      for (const one of needing.get(id) ?? []) reach(one.id);
+    }
+  }
+  return root;
+}
+
+/** Whether garbage collection can drop this statement: a `forget` discards it unless it is listed in `keeps`. */
+export function isForgettable(tree: GrantTree, { statement }: SignedStatement): boolean {
+  if (statement.type === 'remove') return tree.targetsOf(statement).length === 0;
+  return statement.type === 'add' ? !statement.isOwn : statement.type === 'restrict' || statement.type === 'release';
+}
+
+/**
+ * Filters one grant's statements by its newest `forget` (garbage collection), and by the quota of each kind.
+ * @param standing the statements of one grant that survived {@link standingOf}, the oldest first
+ * @returns the statements that remain
+ */
+export function retainedOf(tree: GrantTree, standing: readonly SignedStatement[]): ReadonlySet<SignedStatement> {
+  const forget = standing.findLast((one): one is SignedStatement<Forget> => one.statement.type === 'forget')?.statement;
+  const kept = new Set(forget?.keeps);
+  const remembered = standing.filter(
+    (one) =>
+      forget === undefined || one.statement.count >= forget.count || kept.has(one.id) || !isForgettable(tree, one),
+  );
+  return new Set(
+    [...groupBy(remembered, (one) => kindOf(tree, one))].flatMap(([kind, said]) =>
+      QUOTAS[kind] < 0 ? said.slice(QUOTAS[kind]) : said.slice(0, QUOTAS[kind]),
+    ),
+  );
+}

@@ -1,0 +1,106 @@
+/** The roles of a group under protocol v3 as one device sees them. `role-statements.ts` changes them. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { SuccessionProposal, MemberRole, Roles } from '../membership-log.ts';
+import { lastOf as lastMessageIn } from '../membership-state.ts';
+import type { InvitePolicy, Positions, SignedStatement, Succession } from '../statement-types.ts';
+import type { RoleTerms } from './authority.ts';
+import type { V3State } from './evaluation.ts';
+import type { GrantNode } from './grant-tree.ts';
+import type { V3Roster } from './v3-roster.ts';
+import { bodyFor } from './statement-wire.ts';
+
+export type LastOf = (device: PeerId) => number;
+
+export class V3Roles implements Roles {
+  readonly our: PeerId;
+  readonly roster: V3Roster;
+
+  constructor(our: PeerId, all: V3Roster) {
+    this.our = our;
+    this.roster = all;
+  }
+
+  get #state(): V3State {
+    return this.roster.result;
+  }
+
+  get #terms(): RoleTerms {
+    return this.#state.authority.terms;
+  }
+
+  roleOf(device: PeerId): MemberRole {
+    const [grant] = this.roster.grantsOf(device);
+    return grant === undefined ? 'member' : this.#state.roleOf(grant);
+  }
+
+  get inviters(): InvitePolicy {
+    return this.#terms.inviters;
+  }
+
+  get mayInvite(): boolean {
+    const [grant] = this.roster.grantsOf(this.our);
+    return grant !== undefined && this.#state.authority.mayInvite(grant.person);
+  }
+
+  get proposals(): readonly SuccessionProposal[] {
+    const { tree, counted } = this.#state;
+    const followed = counted.get(this.#terms.reign) as SignedStatement<Succession> | undefined;
+    return this.#state.proposals.flatMap((one) => {
+      const { id, by, statement } = one;
+      const owner = tree.claimedBy(tree.grants.get(statement.owner)!).find((grant) => this.#state.isOpen(grant));
+      const isRival =
+        followed?.statement.reign === statement.reign && tree.placeOf(followed).person === tree.placeOf(one).person;
+      return owner === undefined ? [] : { id, by, owner: owner.device, isRival };
+    });
+  }
+
+  isVoid(device: PeerId, number: number): boolean {
+    const state = this.#state;
+    if (!state.hasRestrictions) return false;
+    return !state.tree.grantsOf(device).some((grant) => state.admits(grant, number));
+  }
+
+  voidRanges(): ReturnType<Roles['voidRanges']> {
+    const state = this.#state;
+    const grants = state.hasRestrictions ? [...state.tree.grants.values()] : [];
+    const devices = new Set(grants.flatMap((grant) => (state.coveredOf(grant).length > 0 ? grant.device : [])));
+    const rangesOf = (device: PeerId): readonly (readonly [number, number])[] => {
+      const covered = state.tree.grantsOf(device).flatMap((grant) => state.coveredOf(grant).flat());
+      const ends = state.grants.flatMap((grant) => (grant.device === device ? grant.ends : []));
+      const lasts = ends.map(({ statement }) => lastMessageIn(statement, device));
+      const edges = [...new Set([0, ...covered, ...lasts, Infinity])].sort((a, b) => a - b);
+      return edges.slice(1).flatMap((upTo, i) => (this.isVoid(device, edges[i]! + 1) ? [[edges[i]!, upTo]] : []));
+    };
+    return new Map([...devices].map((device) => [device, rangesOf(device)]));
+  }
+
+  /**
+   * The people who have these devices. A claim that a device has not confirmed with `agree` counts only if the device
+   * has no other grant.
+   */
+  peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
+    const grants = devices.flatMap((device) => {
+      const all = this.roster.grantsOf(device);
+      return all[0]?.isUnanswered === true ? all : all.filter(({ isUnanswered }) => !isUnanswered);
+    });
+    return [...new Set(grants.map(({ claimant }) => claimant))];
+  }
+
+  *release(devices: readonly PeerId[], lastOf: LastOf): Iterable<object> {
+    const [state, people] = [this.#state, this.peopleOf(devices)];
+    const ends = people.flatMap((person) => state.openRestrictionsOf(person)).map(({ id }) => id);
+    if (ends.length > 0)
+      yield bodyFor({ type: 'release', ...this.roster.origin(this.our), ends, last: this.positionsOf(people, lastOf) });
+  }
+
+  follow(id: string): void {
+    this.roster.reign = id;
+  }
+
+  /** The sequence number of the last message of each device of these people. */
+  positionsOf(people: readonly GrantNode[], lastOf: LastOf): Positions {
+    const { tree } = this.#state;
+    const grants = people.flatMap((person) => tree.claimedBy(person));
+    return new Map(grants.map(({ device }) => [device, lastOf(device)]));
+  }
+}

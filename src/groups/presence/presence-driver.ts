@@ -1,0 +1,109 @@
+/**
+ * Presence, for a group's handle: sends this device's heartbeats with its user's status, reads those of others, and
+ * keeps the app's lists of people and online devices current. `failure-detector.ts` decides when, and who counts as
+ * online.
+ */
+import { firstValueFrom } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { PeerId } from '../../base/ids.ts';
+import { PeopleList } from './people-list.ts';
+import type { PresenceSnapshot } from './people-list.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { HandlePort } from '../api/handle-port.ts';
+import { OwnStatus } from './own-status.ts';
+import { ANSWER_MS, isArrival, Presence } from './failure-detector.ts';
+import type { ReportedState } from '../api/reported-state.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
+
+/**
+ * The kinds of ephemeral messages that affect presence. A device broadcasts `here` and `gone` itself. `hello` stands
+ * for a neighbour's greeting, and `told` for a heartbeat that a neighbour has passed on.
+ */
+export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
+
+/** The part of a group's handle that heartbeats need. */
+export interface HeartbeatsHost {
+  readonly isClosed: boolean;
+  readonly personal: { readonly muted: ReadonlySet<PeerId> };
+  command(run: (core: GroupCore) => void): Promise<void>;
+  after(delayMs: number): Observable<void>;
+}
+
+export class Heartbeats {
+  readonly peopleList: PeopleList = new PeopleList();
+  readonly presence: Presence;
+  readonly status: OwnStatus;
+  readonly #group: HeartbeatsHost;
+  readonly #port: Pick<HandlePort, 'our' | 'clock'>;
+  readonly #reported: ReportedState;
+
+  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, reported: ReportedState) {
+    this.#group = group;
+    this.#port = port;
+    this.#reported = reported;
+    this.presence = new Presence(port.our);
+    this.status = new OwnStatus({
+      clock: port.clock,
+      send: (isLate) => (isLate && group.isClosed ? undefined : this.#send(false)),
+      changed: () => this.listPeople(),
+    });
+  }
+
+  /**
+   * Sends a heartbeat, and ignores a failure.
+   * @param isNew true if this device has yet to learn which devices are online
+   */
+  beat(isNew: boolean = false): void {
+    this.#send(isNew).catch(() => undefined);
+  }
+
+  isDue(nowMs: number): boolean {
+    return this.#reported.hasNeighbours && this.presence.isDue(nowMs);
+  }
+
+  /**
+   * Notes a heartbeat, a neighbour's `hello`, or a notice that a device goes offline: one of {@link PRESENCE_KINDS}.
+   */
+  receive({ author, kind, data }: EphemeralMessage, nowMs: number): void {
+    const { presence } = this;
+    if (kind === 'here') {
+      // The author has restarted, or had lost all links. Listing it as offline for a moment makes documents reset that
+      // device's text cursors.
+      if (isArrival(data)) this.#listOnline(author);
+      if (presence.receive(author, data, nowMs)) this.beat();
+    } else if (kind === 'hello') presence.met(author, (data as { readonly status: unknown }).status, nowMs);
+    else if (kind === 'told') presence.came(author, data, nowMs);
+    else presence.left(author);
+    this.listPeople();
+  }
+
+  /** Call it when this device has got its first neighbour, or lost its last one. */
+  linksChanged(hasNeighbours: boolean): void {
+    if (hasNeighbours) this.beat(true);
+    else this.presence.alone(this.#port.clock.now());
+    this.#listOnline();
+    void firstValueFrom(this.#group.after(ANSWER_MS)).then(() => this.listPeople());
+  }
+
+  listPeople(): void {
+    this.peopleList.list(this.#reported.people, this.#group.personal.muted, this.status.shown, this.#snapshot);
+  }
+
+  #send(isNew: boolean): Promise<void> {
+    const plan = this.presence.next(isNew, this.#port.clock.now());
+    const sent = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
+    // After a heartbeat that announces an arrival, members forget this device's ephemeral state, such as cursors.
+    // Listing this device as offline for a moment makes documents resend it.
+    if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
+    return sent;
+  }
+
+  #listOnline(but?: PeerId): void {
+    this.peopleList.listOnline(this.#snapshot, but);
+  }
+
+  get #snapshot(): PresenceSnapshot {
+    const { our, clock } = this.#port;
+    return { our, nowMs: clock.now(), presence: this.presence, hasNeighbours: this.#reported.hasNeighbours };
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Signs this device's changes of roles within an event of the core, and checks that each took effect. A refusal undoes
+ * the whole event, so no half of a change remains.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import type { Inviters } from '../group.ts';
+import type { MemberRole, Roles } from '../membership/membership-log.ts';
+import type { KnownPerson } from '../core/group-update-types.ts';
+import { peopleIn } from '../membership/devices-by-person.ts';
+import type { Refusals } from '../api/refusal-errors.ts';
+import { RoleStatements } from '../membership/v3/role-statements.ts';
+import type { CoreRoles } from './role-enforcement.ts';
+import { openProposalsOf } from './proposals.ts';
+import { voidRangesOf } from './void-ranges.ts';
+
+/**
+ * The error code and message for each refusal that only a change of roles can meet. `$` stands for the group's name.
+ */
+export const CHANGE_REFUSALS: Refusals = {
+  'owner-only': [
+    'HEARSAY_REFUSED',
+    'Only the owner of "$" can hand it over, name or demote admins, and choose who may invite.',
+  ],
+  'officers-only': ['HEARSAY_REFUSED', 'Only the owner and the admins of "$" can change roles.'],
+  'owner-stays': ['HEARSAY_REFUSED', 'The owner of "$" gets another role only by handing it over with handOver().'],
+  'admin-stays': ['HEARSAY_REFUSED', 'An admin of "$" cannot resign. Ask the owner to change your role, or leave.'],
+  'own-successor': ['HEARSAY_REFUSED', 'You cannot be your own successor in "$". Name somebody who stays, or nobody.'],
+  nobody: ['HEARSAY_NOT_A_MEMBER', 'Nobody in "$" has this id. Use an `id` from `group.people`.'],
+  'no-proposal': [
+    'HEARSAY_REFUSED',
+    'This person has no open proposal to continue "$". `group.proposals` lists those who have.',
+  ],
+  'no-effect': [
+    'HEARSAY_REFUSED',
+    'The members of "$" would not count this change, so nothing has changed. Try again once this device has caught up with them.',
+  ],
+  'no-roles-left': [
+    'HEARSAY_OVERLOADED',
+    'This device has made or promoted 256 readers in "$", which is all that it can sign. Do it on another device, or ask another admin.',
+  ],
+};
+
+export class RoleChanges {
+  readonly #core: CoreRoles;
+  readonly #roles: Roles;
+  readonly #statements: RoleStatements;
+
+  constructor(core: CoreRoles) {
+    this.#core = core;
+    this.#roles = core.port.members.roles!;
+    this.#statements = new RoleStatements(core.port.members);
+  }
+
+  /** Refuses the current event unless this device can give the person that role. @returns whether it can */
+  expectToSet(id: PeerId, role: MemberRole): boolean {
+    if (!this.#expectRole(role === 'owner' ? 'owner' : undefined)) return false;
+    const person = this.#person(id);
+    return this.#core.expect(person === undefined ? 'nobody' : this.#statements.refusalToSet(person.inside, role));
+  }
+
+  setRole(id: PeerId, role: MemberRole): void {
+    if (!this.expectToSet(id, role)) return;
+    const { members, log } = this.#core.port;
+    const { inside } = this.#person(id)!;
+    this.#core.publish(this.#statements.setRole(inside, role, (device) => log.high(device)));
+    const isAsWanted = (device: PeerId): boolean => voidRangesOf(members).silences(device) === (role === 'reader');
+    this.#expectEffect(this.#person(id)?.role === role && inside.every(isAsWanted));
+  }
+
+  setInviters(inviters: Inviters): void {
+    if (!this.#expectRole('owner')) return;
+    this.#core.publish(this.#statements.setInviters(inviters));
+    this.#expectEffect(this.#roles.inviters === inviters);
+  }
+
+  takeOver(): void {
+    const { our, members, membership } = this.#core.port;
+    if (!this.#expectRole()) return;
+    if (this.#roles.roleOf(our) !== 'owner') this.#core.publish(this.#statements.propose());
+    membership.introduce();
+    this.#core.releaseOfficer();
+    this.#expectEffect(this.#roles.roleOf(our) === 'owner' && !voidRangesOf(members).silences(our));
+  }
+
+  follow(id: PeerId): void {
+    const { members, membership } = this.#core.port;
+    if (!this.#expectRole()) return;
+    const proposal = openProposalsOf(members).findLast(({ person }) => person === id);
+    // Another device of the user may have accepted the proposal a moment ago.
+    if (proposal === undefined)
+      return void this.#core.expect(this.#person(id)?.role === 'owner' ? undefined : 'no-proposal');
+    this.#roles.follow(proposal.statement);
+    membership.introduce();
+    this.#core.hurry();
+    this.#expectEffect(this.#person(id)?.role === 'owner');
+  }
+
+  /** Refuses the current event unless the local user can make that person the owner when leaving. */
+  expectSuccessor(id: PeerId): void {
+    if (this.expectToSet(id, 'owner'))
+      this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
+  }
+
+  #person(id: PeerId): KnownPerson | undefined {
+    return peopleIn(this.#core.port.members).find((person) => person.id === id && person.isIn);
+  }
+
+  /**
+   * Refuses the current event unless this device is a member with that role.
+   * @param role by default, any
+   */
+  #expectRole(role?: 'owner'): boolean {
+    const { our, membership } = this.#core.port;
+    if (!membership.isIn) return this.#core.expect('not-a-member');
+    return this.#core.expect(role === undefined || this.#roles.roleOf(our) === role ? undefined : 'owner-only');
+  }
+
+  #expectEffect(hasEffect: boolean): boolean {
+    return this.#core.expect(hasEffect ? undefined : 'no-effect');
+  }
+}

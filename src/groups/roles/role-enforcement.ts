@@ -1,0 +1,109 @@
+/**
+ * The part of a group's core that enforces roles (docs/guides/roles.md). It reports changes of roles, and keeps
+ * readers from writing. `role-change-signer.ts` builds this device's own changes on it.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import type { MessageLog, MessageFields } from '../messages/message-log.ts';
+import type { MembershipLog, Roles } from '../membership/membership-log.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
+import { eventsBetween, stateOf } from './role-events.ts';
+import type { RoleState } from './role-events.ts';
+import { VoidFilter } from './void-entry-filter.ts';
+import { VoidQuota } from './void-quota.ts';
+import { voidRangesOf } from './void-ranges.ts';
+
+/**
+ * The components of a group's core that roles need. `protocol-versions.ts` imports this file, so importing the core's
+ * own types here would make a cycle.
+ */
+export interface CoreRolesPort {
+  readonly our: PeerId;
+  readonly members: MembershipLog;
+  readonly log: MessageLog;
+  readonly kept: { voids: VoidQuota | undefined };
+  readonly event: { readonly nowMs: number; notify(news: GroupUpdate): void; refuse(reason: string): void };
+  readonly membership: { readonly isIn: boolean; publish(statements: Iterable<object>): boolean; introduce(): void };
+  readonly keepers: { run(work: (keeping: { hurry(nowMs: number, name: string): void }) => void): void };
+  readonly author: { readonly numbers: { next(order: number): { readonly number: number } } };
+}
+
+export class CoreRoles {
+  readonly voids: VoidFilter;
+  readonly port: CoreRolesPort;
+  readonly #roles: Roles;
+  /** The members and proposals as of the core's last event, with which {@link review} compares the current ones. */
+  #state: RoleState;
+  #lastOwner: PeerId | undefined;
+
+  constructor(port: CoreRolesPort) {
+    this.port = port;
+    this.#roles = port.members.roles!;
+    this.#state = stateOf(port.members);
+    this.#lastOwner = this.#owner;
+    this.voids = new VoidFilter(port.members, port.log);
+    port.kept.voids = new VoidQuota(port.members, port.log);
+  }
+
+  /**
+   * Reports changes of roles, and signs what they require. Call it in each event, after all that may change the
+   * members.
+   */
+  review(): void {
+    const { event, members, membership } = this.port;
+    const before = this.#state;
+    if (before.grants === members.grants) return;
+    // Record a new owner in this device's profile at once. Otherwise, after a restart, a conflicting handover that
+    // arrived meanwhile could take the place of this one.
+    if (membership.isIn && this.#owner !== this.#lastOwner) membership.introduce();
+    if (membership.isIn) this.releaseOfficer();
+    [this.#state, this.#lastOwner] = [stateOf(members), this.#owner];
+    if (membership.isIn)
+      for (const one of eventsBetween(before, this.#state)) event.notify({ type: 'event', event: one });
+  }
+
+  /**
+   * Refuses the core's current event, and returns true, if members would hide this message because its author is a
+   * reader.
+   * @param said `undefined` for an ephemeral message
+   */
+  refusesToWrite(said?: MessageFields): boolean {
+    const { our, members, author } = this.port;
+    const voids = voidRangesOf(members);
+    if (!voids.ranges.has(our) || !members.isIn(our) || said?.changes?.isTakenBack === true) return false;
+    const isVoid = voids.silences(our) || voids.covers(our, author.numbers.next(0).number);
+    return !this.expect(isVoid ? 'reader' : undefined);
+  }
+
+  /** A device of the owner, if the group has one. */
+  get #owner(): PeerId | undefined {
+    return [...this.port.members.members.keys()].find((device) => this.#roles.roleOf(device) === 'owner');
+  }
+
+  /**
+   * Ends a restriction of the local user if that user is the owner or an admin. Such a restriction remains if it was
+   * concurrent with the promotion, or if a reader took the group over.
+   */
+  releaseOfficer(): void {
+    const { our, members, log } = this.port;
+    const role = voidRangesOf(members).silences(our) ? this.#roles.roleOf(our) : undefined;
+    if (role === 'owner' || role === 'admin') this.publish(this.#roles.release([our], (device) => log.high(device)));
+  }
+
+  publish(statements: Iterable<object>): void {
+    if (this.port.membership.publish(statements)) this.hurry();
+  }
+
+  hurry(): void {
+    const { event, keepers } = this.port;
+    keepers.run((keeping) => keeping.hurry(event.nowMs, 'roll'));
+  }
+
+  /**
+   * Refuses the core's current event, if `refusal` names a reason.
+   * @returns true if nothing was refused
+   */
+  expect(refusal: string | undefined): boolean {
+    if (refusal !== undefined) this.port.event.refuse(refusal);
+    return refusal === undefined;
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * Presents a group's membership log, key secrets and message log as replicas for anti-entropy and keepers.
+ * docs/protocol/anti-entropy.md has their summaries and deltas.
+ */
+import { concat } from '../../base/util/concat.ts';
+import { encodePayload } from '../../marks/payload.ts';
+import type { Entry, MessageLog } from '../messages/message-log.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import { AUTHOR_BYTES, hasValidSignature } from '../keys/group-crypto.ts';
+import type { Keyring } from '../keys/group-crypto.ts';
+import { isRecord } from './summaries.ts';
+import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './anti-entropy.ts';
+import { listOf } from '../messages/wire.ts';
+
+/** The most statements merged from one delta: more than 256 devices need. Each costs a signature check. */
+const MAX_STATEMENTS = 2_048;
+/** The most bytes in one encoded delta. A delta has to hold a message of 1 MiB, or the statements of all members. */
+const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
+
+/**
+ * The membership statements, as two replicas. `more` has those that release 8aa7245 cannot read. That release does not
+ * know this replica, and so never asks for it.
+ * @param merge adds statements, and returns whether anything changed
+ */
+export function membershipReplicas(
+  members: MembershipLog,
+  contexts: readonly Uint8Array[],
+  merge: (signed: readonly Uint8Array[]) => boolean,
+): { readonly roll: Replica; readonly more: Replica } {
+  const replica = (isExtended: boolean): SetReplica => {
+    return {
+      isSet: true,
+      // An empty `more` has no summary, so that the hash in `hello` can equal that of a node of release 8aa7245, which
+      // lacks this replica.
+      summary: () => {
+        const ours = members.signed(isExtended);
+        return isExtended && ours.size === 0 ? undefined : [...ours.keys()];
+      },
+      lacks: (theirs) => idsOf(theirs).some((id) => !members.knows(id)),
+      missing: (theirs, maxBytes) => {
+        const isWanted = wantedBy(theirs);
+        const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
+        // A delta of `roll` is never truncated, since a grant counts only together with those of its signer, back to
+        // the group's creator.
+        return packed(isExtended ? upTo(maxBytes, list) : list);
+      },
+      merge: (bytes) => {
+        const fresh = listOf(bytes).filter((one) => !members.has(members.idOf(one)));
+        const isChanged = merge(fresh.slice(0, MAX_STATEMENTS).filter((one) => hasValidSignature(contexts, one)));
+        members.noteReceived(fresh.map((one) => members.idOf(one)));
+        return isChanged;
+      },
+    };
+  };
+  return { roll: replica(false), more: replica(true) };
+}
+
+/** The secrets of key rotations that the membership log names. @param changed called when there is a new secret */
+export function secretsReplica(members: MembershipLog, ring: Keyring, changed: () => void): SetReplica {
+  const missing = (): readonly string[] => members.secrets.filter((hash) => !ring.has(hash));
+  return {
+    isSet: true,
+    summary: () => members.secrets.filter((hash) => ring.has(hash)),
+    lacks: (theirs) => missing().some((hash) => idsOf(theirs).includes(hash)),
+    missing: (theirs) => packed(ring.secrets(members.secrets.filter(wantedBy(theirs)))),
+    merge: (bytes) => {
+      const isNew = ring.addNamed(listOf(bytes), members.secrets);
+      if (isNew) changed();
+      return isNew;
+    },
+  };
+}
+
+/**
+ * The message log as a replica.
+ * @param read verifies messages
+ * @param take stores one, and returns whether it is new
+ */
+export function logReplica(
+  log: MessageLog,
+  read: (list: readonly Uint8Array[]) => readonly Entry[],
+  take: (entry: Entry) => boolean,
+): VersionedReplica & PartialReplica {
+  return {
+    everLacks: (theirs) => log.lacks(theirs, true),
+    summaryAfter: (theirs, maxBytes) => log.summaryAfter(theirs, maxBytes),
+    summary: () => log.summary(),
+    lacks: (theirs) => log.lacks(theirs),
+    missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes))),
+    forLegacy: () =>
+      log.hasExtended
+        ? {
+            summary: () => log.summary(true),
+            missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes, true))),
+          }
+        : undefined,
+    merge: (bytes) => read(withAuthors(listOf(bytes))).filter(take).length > 0,
+  };
+}
+
+/** Encodes the messages of a delta, which names each author once, ahead of that author's messages. */
+function withoutAuthors(entries: readonly Entry[]): readonly Uint8Array[] {
+  return entries.flatMap(({ author, signed }, i) =>
+    (entries[i - 1]?.author === author ? [] : [signed.subarray(0, AUTHOR_BYTES)]).concat(signed.subarray(AUTHOR_BYTES)),
+  );
+}
+
+function withAuthors(list: readonly Uint8Array[]): readonly Uint8Array[] {
+  let author = new Uint8Array(0);
+  return list.flatMap((one) => {
+    if (one.length !== AUTHOR_BYTES) return [concat([author, one])];
+    author = Uint8Array.from(one);
+    return [];
+  });
+}
+
+/**
+ * Makes a test for the ids that a member needs. The member's summary is either a list of the ids that it has, or a
+ * record whose fields are the ids that it wants.
+ */
+export function wantedBy(theirs: unknown): (id: string) => boolean {
+  if (isRecord(theirs)) return (id) => Object.hasOwn(theirs, id);
+  const known = new Set(idsOf(theirs));
+  return (id) => !known.has(id);
+}
+
+export function idsOf(theirs: unknown): readonly string[] {
+  if (isRecord(theirs)) return Object.keys(theirs);
+  return Array.isArray(theirs) ? theirs.filter((id): id is string => typeof id === 'string') : [];
+}
+
+/** The longest prefix of the list that fits, with at least one element. */
+function upTo(maxBytes: number, list: readonly Uint8Array[]): readonly Uint8Array[] {
+  let bytes = 0;
+  return list.filter((one, i) => {
+    bytes += one.length;
+    return i === 0 || bytes <= maxBytes;
+  });
+}
+
+function packed(list: readonly Uint8Array[]): Uint8Array | undefined {
+  return list.length === 0 ? undefined : encodePayload(list, MAX_PACKED_BYTES);
+}

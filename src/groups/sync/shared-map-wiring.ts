@@ -1,0 +1,92 @@
+/** Connects a group's shared map (`shared-map.ts`) to its core: access control, saving, and updates for the handle. */
+import type { PeerId } from '../../base/ids.ts';
+import type { GroupCredentials } from '../keys/credentials.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import type { EventOutcome } from '../core/event-outcome.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
+import { SharedMap } from './shared-map.ts';
+import type { MapEntry, MapPort } from './shared-map.ts';
+
+export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'> {
+  readonly credentials: GroupCredentials;
+  readonly protocol: GroupProtocol;
+  readonly members: MembershipLog;
+  /** When this device was last restored from a backup, if ever. */
+  restored(): number | undefined;
+  /** The effects of the current event. */
+  outcome(): EventOutcome;
+  /** Called after a local write, which neighbours and keepers should get. */
+  wrote(): void;
+  /** Called with the keys whose values may have changed. */
+  changed(keys: readonly string[]): void;
+}
+
+/** The name of the map's replica, and the key prefix of its saved entries. */
+export const MAP = 'map';
+/**
+ * The key in the shared map that records that an invite link was made. Such a group no longer counts as private to one
+ * user.
+ */
+export const INVITED = 'invited';
+/** The most bytes that one device may have in a group's shared map (our choice: 16 MiB with 256 devices). */
+const MAX_BYTES: number = 64 * 1_024;
+/**
+ * The most bytes that one device may have in the shared map of the group of a person's devices, which may list
+ * thousands of friends.
+ */
+const MAX_OWN_BYTES: number = 2 * 2 ** 20;
+
+export class GroupMap {
+  readonly replica: SharedMap;
+  readonly #port: GroupMapPort;
+
+  /** @param saved the signed entries on disk */
+  constructor(port: GroupMapPort, saved: readonly Uint8Array[]) {
+    const { our, sign, isGenuine, members, credentials } = port;
+    const maxBytes = credentials.purpose === undefined ? MAX_BYTES : MAX_OWN_BYTES;
+    this.#port = port;
+    const changed = (added: readonly MapEntry[], dropped: readonly MapEntry[]): void => {
+      const { saves, updates } = port.outcome();
+      for (const entry of added) saves.push([keyOf(entry), entry.signed]);
+      for (const entry of dropped) saves.push([keyOf(entry), undefined]);
+      updates.push({ type: 'map', map: this.values });
+      port.changed([...added, ...dropped].map(({ key }) => key));
+    };
+    const mayWrite = (device: PeerId): boolean => members.isIn(device);
+    this.replica = new SharedMap({ our, sign, isGenuine, mayWrite, changed }, maxBytes, saved);
+  }
+
+  /** The map's values, by key. It is the same object until something changes. */
+  get values(): ReadonlyMap<string, unknown> {
+    return this.replica.values;
+  }
+
+  /**
+   * Writes values that all members get. `null` deletes one.
+   * @returns `false` if the write is not possible. The current event is then refused
+   */
+  put(values: Readonly<Record<string, unknown>>): boolean {
+    const { our, protocol, members, restored, wrote } = this.#port;
+    const outcome = this.#port.outcome();
+    if (!protocol.hasMap) outcome.refused ??= 'old-rules';
+    else if (!members.isIn(our)) outcome.refused ??= 'not-a-member';
+    else if (this.replica.put(values, restored())) wrote();
+    else outcome.refused ??= 'map-full';
+    return outcome.refused === undefined;
+  }
+
+  /** Writes a value on a best-effort basis: if there is no room, it is dropped, and the event is not refused. */
+  note(key: string, value: unknown): void {
+    if (JSON.stringify(this.values.get(key)) !== JSON.stringify(value)) this.noteAll({ [key]: value });
+  }
+
+  /** Like {@link note}, for several values: it writes all of them, or none. */
+  noteAll(values: Readonly<Record<string, unknown>>): void {
+    const { our, members, restored, wrote } = this.#port;
+    if (members.isIn(our) && this.replica.put(values, restored())) wrote();
+  }
+}
+
+function keyOf({ row, key }: MapEntry): string {
+  return `${MAP}/${row}/${key}`;
+}

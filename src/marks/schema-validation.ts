@@ -1,0 +1,106 @@
+/** Runs an app's schemas: any Standard Schema v1, such as zod, valibot or arktype, or a function that throws. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { HearsayError } from '../base/errors.ts';
+import { oneLine } from './name-validation.ts';
+
+/**
+ * A function that returns the value, perhaps changed, or throws if it is invalid. Its return type is the type of the
+ * data.
+ */
+export type Check = (value: unknown) => unknown;
+
+/** Validates data and gives them a type. It must be synchronous. */
+export type Schema = StandardSchemaV1 | Check;
+
+/** The type of the data that you publish: the schema's input. For a function, its return type. */
+export type InputOf<S> = S extends StandardSchemaV1
+  ? StandardSchemaV1.InferInput<S>
+  : S extends (value: unknown) => infer Output
+    ? Output
+    : never;
+
+/** The type of the data that you hear: the schema's output. */
+export type OutputOf<S> = S extends StandardSchemaV1
+  ? StandardSchemaV1.InferOutput<S>
+  : S extends (value: unknown) => infer Output
+    ? Output
+    : never;
+
+/** The schema's output, or why the value is invalid. */
+export type Validated =
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: string };
+
+/** The longest reason for a failed validation. Our choice: one line of diagnostic output. */
+const MAX_REASON_CHARACTERS = 200;
+/** Matches the error that `safeParse` of zod 3 and 4 throws if a check is asynchronous. */
+const ASYNC_IN_ZOD = /encountered .*during synchronous parse/i;
+
+/** Whether `value` can serve as a schema. A function with `~standard`, as in arktype, is a Standard Schema. */
+export function isSchema(value: unknown): value is Schema {
+  return typeof value === 'function' || (typeof value === 'object' && value !== null && isStandard(value));
+}
+
+/**
+ * Runs a schema. If it throws, the value is invalid. The reason is the schema's first complaint with its path, in one
+ * line of at most 200 characters. hearsay adds no part of the value to it.
+ * @throws HearsayError `HEARSAY_ASYNC_VALIDATOR` if the schema answers with a promise. A peer's data can trigger this
+ *   error, so catch it when validating received data.
+ */
+export function validate(schema: Schema, value: unknown): Validated {
+  try {
+    const answer = isStandard(schema) ? schema['~standard'].validate(value) : schema(value);
+    if (!isThenable(answer))
+      return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : { ok: true, value: answer };
+    // The schema's promise is never awaited, and its unhandled rejection would end the process.
+    Promise.resolve(answer).catch(() => undefined);
+    // When a check throws, zod retries asynchronously and returns a promise. `safeParse` rethrows the original error.
+    if (isZod(schema)) schema.safeParse(value);
+  } catch (error) {
+    if (!ASYNC_IN_ZOD.test(messageOf(error))) return { ok: false, reason: reasonOf(messageOf(error)) };
+  }
+  throw new HearsayError('HEARSAY_ASYNC_VALIDATOR', {
+    field: 'schema',
+    message: 'A schema answered with a promise. Use a schema without asynchronous checks.',
+  });
+}
+
+function isZod(schema: Schema): schema is Schema & { safeParse(value: unknown): unknown } {
+  return typeof (schema as { readonly safeParse?: unknown }).safeParse === 'function';
+}
+
+function isStandard(schema: object): schema is StandardSchemaV1 {
+  const standard: unknown = (schema as { readonly '~standard'?: unknown })['~standard'];
+  return (
+    typeof standard === 'object' &&
+    standard !== null &&
+    typeof (standard as { readonly validate?: unknown }).validate === 'function'
+  );
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return (
+    typeof value === 'object' && value !== null && typeof (value as { readonly then?: unknown }).then === 'function'
+  );
+}
+
+function readResult(result: StandardSchemaV1.Result<unknown>): Validated {
+  if (!result.issues) return { ok: true, value: result.value };
+  const [issue] = result.issues;
+  if (issue === undefined) return { ok: false, reason: 'refused' };
+  const path = (issue.path ?? []).map((step) => String(typeof step === 'object' ? step.key : step)).join('.');
+  return { ok: false, reason: reasonOf(path === '' ? issue.message : `${path}: ${issue.message}`) };
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error && error.message !== '' ? error.message : 'refused';
+}
+
+/**
+ * Shortens a schema's error message, and replaces its control characters. The result ends up in log files and
+ * terminals, and may contain field names that a peer chose.
+ */
+function reasonOf(text: string): string {
+  // The cut may split a surrogate pair, so it comes before the replacement.
+  const cut = text.length > MAX_REASON_CHARACTERS ? `${text.slice(0, MAX_REASON_CHARACTERS - 1)}…` : text;
+  return oneLine(cut, ' ');
+}

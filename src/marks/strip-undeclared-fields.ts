@@ -1,0 +1,253 @@
+/**
+ * Strips from outgoing data the fields that their schema ignores. Schemas may drop fields, and users rely on that to
+ * keep the other columns of a row private. But receivers run the schema too, so they need its input, not its output.
+ *
+ * A part of the input is sent if the output has the same value at the same path, or if the schema needs it. A value
+ * that the schema never reads is not needed. For each other value, the schema is run again without that value. If such
+ * a trial is inconclusive, the whole message is refused.
+ */
+import { HearsayError } from '../base/errors.ts';
+import { compareOutputs } from './compare-outputs.ts';
+import type { Comparison } from './compare-outputs.ts';
+import { oneLine } from './name-validation.ts';
+import { isPlain } from './payload-encode.ts';
+import { MAX_DEPTH } from './payload-format.ts';
+import { validate } from './schema-validation.ts';
+import type { Schema } from './schema-validation.ts';
+
+/** The schema's output and the data to send, or why they are invalid. */
+export type CheckedToSend =
+  | { readonly ok: true; readonly value: unknown; readonly toSend: unknown }
+  | { readonly ok: false; readonly reason: string };
+
+/**
+ * The maximum number of trials that remove input values to learn whether the schema needs them (our choice: enough to
+ * decide on 512 fields that a transform needs, or to find dozens of them among thousands). Each trial runs the schema
+ * up to twice.
+ */
+const MAX_TRIES = 1_024;
+/**
+ * The most input values at one nesting depth whose removal is tried one by one (our choice). Above this number, they
+ * are tried in sets. Each run of the schema is linear in the data, so the total is quadratic.
+ */
+const MAX_SINGLY = 64;
+/** The most characters of a path that an error shows. */
+const SHOWN_CHARACTERS = 80;
+const LEFT_OUT = Symbol();
+
+/** A node in the tree of the data that the app wants to send: the root, an object's field or an array's item. */
+interface Part {
+  readonly key: string;
+  /** The dotted path without array indexes, so all items of an array share one path. */
+  readonly path: string;
+  readonly depth: number;
+  readonly given: unknown;
+  /** Returns the value that an output of the schema has at the position of this input value. */
+  readonly at: (output: unknown) => unknown;
+  /** The value at this path in the schema's output. */
+  readonly made: unknown;
+  /**
+   * True if the schema's output (`made`) lacks or changes some of the input value (`given`), so that the value may have
+   * to be left out.
+   */
+  readonly isInDoubt: boolean;
+  isRead?: true;
+  /** The value to send: `given`, `null` or {@link LEFT_OUT}. */
+  sent: unknown;
+  /**
+   * The fields or items of this input value. They are listed on demand, since a field that the schema never reads may
+   * be huge.
+   */
+  members?: readonly Part[];
+}
+
+/**
+ * Validates outgoing data.
+ * @returns the schema's output, and in `toSend` the data without the fields that the schema drops. The schema gives the
+ *   same output for `toSend` as for `given`
+ * @throws HearsayError `HEARSAY_BAD_DATA` if the data nest deeper than a payload may, and as {@link validate}
+ */
+export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
+  const checked = validate(schema, given);
+  if (!checked.ok) return checked;
+  const { value } = checked;
+  if (isPreserved(given, value)) return { ok: true, value, toSend: given };
+  const root: Part = {
+    key: '',
+    path: '',
+    depth: 0,
+    given,
+    at: (output) => output,
+    made: value,
+    isInDoubt: true,
+    sent: given,
+  };
+  const doubtful = reduce(schema, root);
+  if (doubtful === undefined) return { ok: true, value, toSend: toSend(root) };
+  return {
+    ok: false,
+    reason: `${oneLine(doubtful.path.slice(1, SHOWN_CHARACTERS), ' ')}: the schema's output lacks this value, and hearsay cannot tell whether it is needed. Remove it from the data, or keep it in the output`,
+  };
+}
+
+/**
+ * Marks each input value that the schema does not need, by setting its `sent` to `LEFT_OUT` or `null`.
+ * @returns an input value for which the trials could not tell whether it is needed, if any
+ */
+function reduce(schema: Schema, root: Part): Part | undefined {
+  const runWith = (parts: readonly Part[], other: (part: Part) => unknown): ReturnType<typeof validate> => {
+    const before = parts.map(({ sent }) => sent);
+    for (const part of parts) part.sent = other(part);
+    const data = toSend(root);
+    parts.forEach((part, i) => (part.sent = before[i]));
+    return validate(schema, data);
+  };
+  /** Runs the schema with `other` in place of the input values `parts`. Keeps the change if the output is the same. */
+  const replace = (parts: readonly Part[], other: unknown): Comparison => {
+    const again = runWith(parts, () => other);
+    if (!again.ok) return 'different';
+    // A control run on the unchanged input reveals nondeterministic output. It comes after the trial run, so that a
+    // timestamp that differed in the trial differs in the control run too.
+    const before = validate(schema, root.given);
+    const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
+    if (comparison === 'same') for (const part of parts) part.sent = other;
+    return comparison;
+  };
+  /**
+   * Whether the schema's output depends on the input values `parts`, tested by altering them slightly. Removing them
+   * would miss the dependency if a default happens to equal the value, or if the output depends on the clock.
+   */
+  const isTransformed = (parts: readonly Part[]): boolean => {
+    const again = runWith(parts, ({ given }) => (/^(str|num)/.test(typeof given) ? (given as number) + 1 : given));
+    return !again.ok || parts.some(({ made, at }) => compareOutputs(made, at(again.value), made) !== 'same');
+  };
+  let tries = 0;
+  /**
+   * Leaves out the sets of input values that the schema does not need, and finds them by bisection. A value that only
+   * has to be present is sent as `null`.
+   * @returns a value that could not be decided, if any
+   */
+  const leaveOut = (sets: readonly (readonly Part[])[]): Part | undefined => {
+    if (sets.length === 0 || (tries += 1) > MAX_TRIES) return sets[0]?.[0];
+    const comparison = replace(sets.flat(), LEFT_OUT);
+    if (comparison === 'same') return undefined;
+    const half = sets.length >> 1;
+    if (half > 0) return leaveOut(sets.slice(0, half)) ?? leaveOut(sets.slice(half));
+    return comparison === 'unknown' ? sets[0]![0] : void replace(sets[0]!, null);
+  };
+
+  const unread = unreadParts(schema, root);
+  const fate = unread.length > 0 && replace(unread, LEFT_OUT) === 'different' ? null : LEFT_OUT;
+  for (const part of unread) part.sent = fate;
+  for (let level = [root]; level.length > 0; tries += 1) {
+    level = level
+      .flatMap((part) => (part.sent === part.given ? membersOf(part) : []))
+      .filter(({ isInDoubt, sent }) => isInDoubt && sent !== LEFT_OUT);
+    if (tries > MAX_TRIES) return level[0];
+    const parts = level.filter((part) => !isReplaced(part) || !isContainer(part.given));
+    const sets = setsOf(parts, parts.length <= MAX_SINGLY && tries < MAX_TRIES / 4);
+    const isNeeded = (set: readonly Part[]): boolean =>
+      isReplaced(set[0]!) && (sets.length > MAX_SINGLY || isTransformed(set));
+    const doubtful = leaveOut(sets.filter((set) => !isNeeded(set)));
+    if (doubtful !== undefined) return doubtful;
+  }
+  return undefined;
+}
+
+/** Whether the schema reads this input value, and outputs another value at its position. */
+function isReplaced({ isRead, made }: Part): boolean {
+  return isRead === true && made !== undefined;
+}
+
+/**
+ * Groups input values into the sets that one trial removes together: each value alone if `isSingly`, or else the same
+ * field of all items of an array.
+ */
+function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
+  const sets = new Map<unknown, Part[]>();
+  for (const part of parts) {
+    const kind = isSingly ? part : [part.path, part.isRead, typeof part.given, typeof part.made].join();
+    if (sets.get(kind)?.push(part) === undefined) sets.set(kind, [part]);
+  }
+  return [...sets.values()];
+}
+
+/**
+ * Runs the schema on a copy of the input whose getters record each read.
+ * @returns the input values that the schema never read, and that so cannot affect its output
+ */
+function unreadParts(schema: Schema, root: Part): readonly Part[] {
+  const traced = validate(schema, traceOf(root));
+  // The output may contain objects of the traced input. The comparison reads their fields, which marks them as read.
+  const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
+  const unreadIn = ({ members = [] }: Part): readonly Part[] =>
+    // If the comparison could not see all of the output, the output may hide an input object of which no field was
+    // read. Such an object stays whole.
+    comparison === 'same' || members.some(({ isRead }) => isRead)
+      ? members.flatMap((part) => (part.isInDoubt && !part.isRead ? part : unreadIn(part)))
+      : [];
+  return comparison === 'different' ? [] : unreadIn(root);
+}
+
+function traceOf(part: Part): unknown {
+  if (!part.isInDoubt || !isContainer(part.given)) return part.given;
+  const copy = Array.isArray(part.given) ? [] : {};
+  for (const member of membersOf(part)) {
+    let now: unknown;
+    const set = (to: unknown): unknown => ((member.isRead = true), (now = to));
+    const get = (): unknown => (member.isRead ? now : set(traceOf(member)));
+    Object.defineProperty(copy, member.key, { get, set, enumerable: true, configurable: true });
+  }
+  return copy;
+}
+
+function membersOf(part: Part): readonly Part[] {
+  const whole = part.given;
+  if (!isContainer(whole)) return [];
+  // Bounds the recursion into cyclic data.
+  if (part.depth > MAX_DEPTH)
+    throw new HearsayError('HEARSAY_BAD_DATA', {
+      field: 'data',
+      rule: `to nest at most ${MAX_DEPTH} deep`,
+      value: 'more',
+    });
+  const isList = Array.isArray(whole);
+  return (part.members ??= Object.entries(isList ? [...whole] : whole).map(([key, given]) => {
+    const made = memberOf(part.made, key);
+    const at = (output: unknown): unknown => memberOf(part.at(output), key);
+    const path = isList ? part.path : `${part.path}.${key}`;
+    return { key, path, depth: part.depth + 1, given, at, made, isInDoubt: !isPreserved(given, made), sent: given };
+  }));
+}
+
+/**
+ * Builds the data to send, without copying unchanged values. An omitted item before the end of an array becomes `null`,
+ * so that indexes are preserved.
+ */
+function toSend({ given, sent, members }: Part): unknown {
+  if (sent !== given || members === undefined) return sent;
+  const values = members.map(toSend);
+  if (members.every((member, i) => Object.is(member.given, values[i]))) return given;
+  const isSent = (value: unknown): boolean => value !== LEFT_OUT;
+  return Array.isArray(given)
+    ? values.slice(0, values.findLastIndex(isSent) + 1).map((value) => (isSent(value) ? value : null))
+    : Object.fromEntries(members.map(({ key }, i) => [key, values[i]] as const).filter(([, value]) => isSent(value)));
+}
+
+/** Whether the schema's output has each value of the data at the same path, which is the common case. */
+function isPreserved(data: unknown, output: unknown): boolean {
+  if (data === undefined || Object.is(data, output)) return true;
+  if (!isContainer(data) || typeof output !== 'object' || output === null) return false;
+  if (Array.isArray(data)) return Array.isArray(output) && data.every((item, i) => isPreserved(item, output[i]));
+  return Object.keys(data).every((key) => isPreserved(data[key], memberOf(output, key)));
+}
+
+function isContainer(value: unknown): value is unknown[] | Record<string, unknown> {
+  return typeof value === 'object' && value !== null && (Array.isArray(value) || isPlain(value));
+}
+
+function memberOf(value: unknown, key: string): unknown {
+  if (value instanceof Map) return value.get(key);
+  const has = typeof value === 'object' && value !== null && Object.hasOwn(value, key);
+  return has ? (value as Readonly<Record<string, unknown>>)[key] : undefined;
+}

@@ -1,0 +1,160 @@
+/**
+ * Vets addresses that come from other peers, so that nobody can use this node for request forgery (SSRF) or to flood a
+ * victim. The rules for such dials:
+ *
+ *   - None on private networks (our machine, our home, our company), also not through a name that leads there. The
+ *     exceptions are a network on which our user named an address to listen on, to announce or to bootstrap from, or on
+ *     which we reached a pal; and an address at which we reached that very peer before.
+ *   - On private networks, no path: a request for it could be a command to a printer or a router there.
+ *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand records
+ *     that name one victim would make us flood it. On hosts that our user named, we count each port by itself, because
+ *     many peers may run there.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
+import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
+import type { PrivateNetwork } from '../../../transport/address/address.ts';
+import { pathSuffixIn } from '../../../transport/address/relay-address.ts';
+import type { Vetted } from '../../../transport/links/options.ts';
+
+const WINDOW_MS = 60_000;
+/** The most addresses whose private network is cached (our choice: about as many as 500 records name). */
+const MAX_KNOWN = 1_000;
+/**
+ * The most hosts whose dials are counted, and the most trusted hosts (our choice: ten times as many as a topic dials in
+ * a minute).
+ */
+const MAX_HOSTS = 1_000;
+/**
+ * Dials a minute of one host that a pal names, at addresses where the pal was never reached (our choice: about as many
+ * as the back-off allows in the first minute).
+ */
+const MAX_DIALS_FOR_PAL = 10;
+
+export interface DialGuardOptions {
+  readonly clock: Clock;
+  readonly maxDialsPerHost: number;
+  /** Whether this node may dial peers that are no pals, at addresses that it learned from other peers. */
+  readonly discover: boolean;
+  /** Whether our user added that peer. */
+  isPal(peer: PeerId): boolean;
+  /** Whether we reached that peer at the address before, perhaps before a restart. */
+  hasWorked(peer: PeerId, address: string): boolean;
+}
+
+export class DialGuard {
+  readonly #options: DialGuardOptions;
+  readonly #networks = new Set<PrivateNetwork>();
+  /**
+   * Hosts that the user named or at which a pal was reached, least recent first. Dials to them are rate-limited per
+   * port.
+   */
+  readonly #hosts = new Set<string>();
+  /**
+   * A cache of each address's private network. Members of a topic send each other's records all the time, and
+   * classifying an address takes longer than the rest of the work on a record.
+   */
+  readonly #known = new Map<string, PrivateNetwork | undefined>();
+  /** Times of the dials in the last minute, by host, least recently dialled first. */
+  readonly #dials = new Map<string, number[]>();
+
+  constructor(options: DialGuardOptions) {
+    this.#options = options;
+  }
+
+  /** Trusts the hosts and private networks of addresses that the user named, or at which a pal was reached. */
+  named(addresses: readonly string[]): void {
+    for (const address of addresses) {
+      const { host } = parseAddress(address);
+      const network = privateNetworkOf(host);
+      this.#hosts.delete(host);
+      this.#hosts.add(host);
+      if (network !== undefined) this.#networks.add(network);
+    }
+    keepNewest(this.#hosts, MAX_HOSTS);
+  }
+
+  /** Whether a stranger's address is on an allowed network, judged without resolving its name. */
+  allows(address: string): boolean {
+    return this.#allowsNetwork(this.#networkOf(address));
+  }
+
+  /**
+   * Whether to dial an address that the user did not name, to reach `peer`. Pals may be dialled on private networks.
+   */
+  vet(peer: PeerId | undefined, address: string): Vetted {
+    const { isPal, hasWorked, discover } = this.#options;
+    const { host } = parseAddress(address);
+    if (peer !== undefined && isPal(peer)) {
+      if (hasWorked(peer, address)) return { ok: true };
+      return isHarmless(address, host) && this.#take(this.#keyOf(address), MAX_DIALS_FOR_PAL)
+        ? { ok: true, admits: (ip) => isHarmless(address, ip) }
+        : { ok: false };
+    }
+    // An address that worked stays allowed: a group member on the LAN is often no pal, and the LAN may be untrusted.
+    if (discover && peer !== undefined && hasWorked(peer, address))
+      return isHarmless(address, host) && this.#take(this.#keyOf(address))
+        ? { ok: true, admits: (ip) => isHarmless(address, ip) }
+        : { ok: false };
+    return discover && this.take(address)
+      ? { ok: true, admits: (ip) => isHarmless(address, ip) && this.takeResolved(ip) }
+      : { ok: false };
+  }
+
+  /** Whether a stranger's address may be dialled now. A yes counts against the host's rate limit. */
+  take(address: string): boolean {
+    const { host } = parseAddress(address);
+    return isHarmless(address, host) && this.#allowsHost(host) && this.#take(this.#keyOf(address));
+  }
+
+  /** Like {@link take}, for an IP address that a name resolved to, because a thousand names may lead to one host. */
+  takeResolved(ip: string): boolean {
+    return this.#allowsHost(ip) && (this.#hosts.has(ip) || this.#take(ip));
+  }
+
+  #keyOf(address: string): string {
+    const { host, port } = parseAddress(address);
+    return this.#hosts.has(host) ? `${host} ${port ?? ''}` : host;
+  }
+
+  #allowsHost(host: string): boolean {
+    return this.#allowsNetwork(privateNetworkOf(host));
+  }
+
+  #allowsNetwork(network: PrivateNetwork | undefined): boolean {
+    return network === undefined || (network !== 'nowhere' && this.#networks.has(network));
+  }
+
+  #networkOf(address: string): PrivateNetwork | undefined {
+    if (this.#known.has(address)) return this.#known.get(address);
+    const network = privateNetworkOf(parseAddress(address).host);
+    this.#known.set(address, network);
+    keepNewest(this.#known, MAX_KNOWN);
+    return network;
+  }
+
+  #take(key: string, max: number = this.#options.maxDialsPerHost): boolean {
+    const nowMs = this.#options.clock.now();
+    // Dials dated in the future are ignored, or a clock that was set back would block the host for a long time.
+    const recent = (this.#dials.get(key) ?? []).filter((atMs) => nowMs - atMs < WINDOW_MS && atMs <= nowMs);
+    if (recent.length >= max) return false;
+    this.#dials.delete(key);
+    this.#dials.set(key, [...recent, nowMs]);
+    keepNewest(this.#dials, MAX_HOSTS);
+    return true;
+  }
+}
+
+/**
+ * Whether an address is safe from request forgery: its host is public, or it has no path other than a relay or LAN
+ * suffix.
+ * @param host the address's host, or the IP address that it resolved to
+ */
+function isHarmless(address: string, host: string): boolean {
+  const { url, scheme } = parseAddress(address);
+  // The path of these schemes is never sent: it is the expected fingerprint, or a multiaddr.
+  if (scheme === 'rtc' || scheme === 'libp2p') return true;
+  const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
+  return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;
+}

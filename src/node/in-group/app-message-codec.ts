@@ -1,0 +1,81 @@
+/**
+ * Encodes an app's message as an entry of its group's log (docs/protocol/apps.md). The entry's data are
+ * `[mark, count, data]`, and it claims to edit the message `~<session>/<number>/<app>`. No message has that id, so
+ * release 9ff840f stores and forwards the entry, and shows nothing.
+ */
+import { HearsayError } from '../../base/errors.ts';
+import { APP_ENTRY } from '../../groups/messages/app-log.ts';
+import type { MessageFields } from '../../groups/messages/message-log.ts';
+import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
+import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
+import { encodePayload, kindOf } from '../../marks/payload-encode.ts';
+import type { Schema } from '../../marks/schema-validation.ts';
+import type { Random } from '../../base/random.ts';
+
+/**
+ * A message is identified by its author's person, `session` and `number`. Its position in the group's log does not
+ * identify it, because it can be appended twice: after a crash, in the repair of a fork, or when one group is merged
+ * into another.
+ */
+export interface AppMessage {
+  /**
+   * A random id that is new at each start of the app, so a node on an outdated copy of its data reuses no message
+   * identifier.
+   */
+  readonly session: string;
+  /** The message's sequence number in its session, from 1. */
+  readonly number: number;
+  readonly mark: string;
+  readonly data: unknown;
+  /** The Lamport timestamp of an object's call; 0 for an agent's message. */
+  readonly count: number;
+}
+
+/** The largest overhead of an entry, in bytes: author, signature, hash of the previous entry, numbers, mark and id. */
+export const ENTRY_OVERHEAD_BYTES = 384;
+/** The nesting depth that an entry adds around the data: its body, and the array with the mark. */
+const ENTRY_DEPTH = 2;
+const ID = /^~([0-9a-f]{12})\/([1-9]\d{0,14})\/(.+)$/s;
+
+export function newSession(random: Random): string {
+  const half = (): string =>
+    random
+      .below(2 ** 24)
+      .toString(16)
+      .padStart(6, '0');
+  return half() + half();
+}
+
+/** A message's identifier, which is unique among the messages of one person. */
+export function nameOf({ session, number }: Pick<AppMessage, 'session' | 'number'>): string {
+  return `${session}/${number}`;
+}
+
+export function entryContentOf(app: string, { session, number, mark, data, count }: AppMessage): MessageFields {
+  const body = data === undefined ? [mark, count] : [mark, count, data];
+  return { data: body, changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
+}
+
+/** @returns `undefined` for an entry of another app, or a malformed one */
+export function messageIn(app: string, { data: body, changes }: MessageFields): AppMessage | undefined {
+  const id = ID.exec(changes?.id ?? '');
+  if (id?.[3] !== app || !Array.isArray(body)) return undefined;
+  const [mark, count, data] = body as readonly unknown[];
+  if (typeof mark !== 'string' || !Number.isSafeInteger(count)) return undefined;
+  return { session: id[1]!, number: Number(id[2]), mark, data, count: count as number };
+}
+
+/**
+ * Checks data to publish, and encodes them without the fields that the schema leaves out.
+ * @throws HearsayError `HEARSAY_UNKNOWN_MARK` without a schema, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`
+ */
+export function payloadOf(mark: string, schema: Schema | undefined, data: unknown): Uint8Array {
+  if (schema === undefined)
+    throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
+  const checked = checkToSend(schema, data);
+  // Encode `undefined` as no bytes, because a shared method may take no argument.
+  if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
+  if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
+  const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;
+  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule, value: kindOf(data) });
+}

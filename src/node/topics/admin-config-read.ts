@@ -1,0 +1,15 @@
+/** Lets admins read the config of a topic from another node, for `hearsay config get --peer`. */
+import { fact, refuse } from '../../base/agent.ts';
+import type { Bowl, Effect, Path } from '../../base/agent.ts';
+import { readConfig } from '../../wrapper/runtime-config-access.ts';
+
+/**
+ * The path at which a peer reads the config. Every peer can reach it, but the watch is refused unless it is an admin.
+ */
+export const CONFIG_PATH = '/config';
+
+/** Answers a watch of {@link CONFIG_PATH} or of a path below it. Returns `undefined` for other paths. */
+export function shownConfig(path: Path, bowl: Bowl): Effect | undefined {
+  if (path !== CONFIG_PATH && !path.startsWith(`${CONFIG_PATH}/`)) return undefined;
+  return path === CONFIG_PATH && bowl.admin ? fact([], 'config', readConfig(bowl)) : refuse('forbidden');
+}

@@ -1,0 +1,40 @@
+/**
+ * The agent of `hearsay up` and of its page, which sends and receives lines of text. They are ordinary messages of a
+ * topic, which apps can join with `node.join`.
+ */
+import { Buffer } from '#platform';
+import { refuse } from '../../base/agent.ts';
+import type { Agent } from '../../base/agent.ts';
+import type { Heard } from '../../marks/define-marks.ts';
+import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
+import { withNonce, contentOf, invent, topicMarks } from './message.ts';
+import type { TopicMarks } from './message.ts';
+import { CONFIG_PATH, shownConfig } from './admin-config-read.ts';
+import type { GossipConfig } from '../../wrapper/config.ts';
+import { withGossip } from '../../wrapper/with-gossip.ts';
+import type { GossipAgent } from '../../wrapper/with-gossip.ts';
+
+/**
+ * Creates the agent. `app.poke('say', text)` sends a line.
+ * @param config the initial config, which applies until the user changes it
+ * @param onListener called when a peer subscribes to this node's messages
+ */
+export function gossiper(config: Partial<GossipConfig>, onListener: () => void): GossipAgent<TopicMarks> {
+  const inner: Agent = {
+    open: { paths: [CONFIG_PATH] },
+    // Add a nonce, so that the same line sent twice is not dropped as a duplicate.
+    onPoke: ({ mark, data }) => (mark === 'say' ? invent(withNonce(Buffer.from(data as string))) : refuse('not-open')),
+    onWatch: (path, bowl) => {
+      if (path !== SOURCE_PATH) return shownConfig(path, bowl);
+      onListener();
+      return undefined;
+    },
+  };
+  return withGossip(inner, { ...config, marks: topicMarks });
+}
+
+/** The text of a message, or `undefined` for anything else. Bytes that are not UTF-8 become replacement characters. */
+export function textOf(heard: Heard<TopicMarks>): string | undefined {
+  const content = contentOf(heard);
+  return content && Buffer.from(content.bytes).toString();
+}

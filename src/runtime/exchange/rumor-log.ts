@@ -1,0 +1,424 @@
+/**
+ * The numbered log of one topic: a bounded window of its newest rumors, a RAM cache of their bytes, and their writes to
+ * the journal. Sans-I/O.
+ */
+import { assert } from '../../base/errors.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import { giveBack } from '../../base/util/buffer-pool.ts';
+import { decodeCheckpoint, encodeCheckpoint, isWithin } from './checkpoint.ts';
+import type { Span } from './checkpoint.ts';
+import { checkpointIn, Entries, STAYS, withdraw } from './journal-entries.ts';
+import { FRIEND } from './topic-peers.ts';
+import { Hold, RumorTable } from './rumor-table.ts';
+import type { RumorHashKey } from './rumor-table.ts';
+import { HEAD_BYTES, ID_AT } from './wire.ts';
+
+export interface LogConfig {
+  /** The most rumors in the topic's log: a power of two, at least 64. */
+  readonly maxRumors: number;
+  /** The most bytes of encoded rumors (records) that are cached in RAM. Other records are read from the journal. */
+  readonly maxBytes: number;
+}
+
+/** The log's callbacks into the exchange. */
+export interface LogPort {
+  /** Whether a pal is still missing the rumor in this slot of the rumor table, so that it should not be evicted. */
+  isPending(slot: number): boolean;
+  /** The rumor in this slot of the rumor table is about to be evicted. */
+  dropped(slot: number): void;
+  /**
+   * Reads an encoded rumor that is not cached in RAM from the journal. Answer with {@link RumorLog.loaded}, at once or
+   * later.
+   */
+  load(number: number, position: number, bytes: number): void;
+  /** Whether the disk must hide who sent a rumor, and its exact arrival time. */
+  isDiscreet(): boolean;
+  /** Anonymises a rumor's sender (`RumorTable.source`): `FRIEND` for this node or a pal, else `STRANGER`. */
+  kindOf(source: number): number;
+}
+
+/** One write to the journal. */
+interface Write {
+  readonly parts: readonly Uint8Array<ArrayBuffer>[];
+  /** The position of the write's first byte, as {@link Entries} counts positions. */
+  readonly from: number;
+  readonly numbers: readonly number[];
+  /** The number of the newest rumor that the write covers. */
+  readonly last: number;
+}
+
+/** The largest share of the log's slots for rumors that are due for eviction, but retained because a pal lacks them. */
+const RETAINED_SHARE = 1 / 4;
+const HOUR_SECONDS = 3_600;
+/** The most rumors that stay cached after a read from the journal, since several peers may ask for the same rumor. */
+const MAX_LOADED = 16;
+/**
+ * The bound on bytes waiting for the disk (our choice: as much as may wait in an agent's queue). Beyond the bound, the
+ * disk is taken to be full or too slow, and new rumors are refused.
+ */
+const MAX_UNWRITTEN_BYTES: number = 16 * 1024 * 1024;
+
+export class RumorLog<Rumor> {
+  readonly rumors: RumorTable<Rumor>;
+  readonly entries: Entries = new Entries();
+  /** The number of the newest rumor on disk. No newer rumor leaves this node or reaches the app. */
+  written = 0;
+  /**
+   * The number of the newest rumor that arrived while the topic was not open to everybody (`tell: 'anybody'`). A new
+   * subscriber is sent recent rumors only from after this number.
+   */
+  privateTo = 0;
+  /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
+  sinceCheckpoint = 0;
+  /**
+   * An upper bound on the senders (`RumorTable.source`) of all recovered rumors, apart from `FRIEND` and `STRANGER`.
+   */
+  restoredColumns = 0;
+  /** The bytes of this topic's entries in the journal: those that recovery read or skipped, and those written since. */
+  #offset = 0;
+  /**
+   * The number of the newest rumor at the last write that hid the sender (`LogPort.isDiscreet`). A checkpoint must also
+   * hide the senders and the exact arrival times of the rumors up to this number.
+   */
+  #discreetTo = 0;
+  #isPublic = false;
+  readonly #config: LogConfig;
+  readonly #port: LogPort;
+  /** The numbers of the rumors that wait to be written. */
+  #fresh: number[] = [];
+  #write: Write | undefined;
+  #hasFailed = false;
+  /**
+   * The next rumor must be preceded in the journal by a Number entry, which states its number. The first rumor of each
+   * write always is, since earlier writes may be truncated.
+   */
+  #isNumberDue = true;
+  #second = 0;
+  /**
+   * Where the last search for a reusable slot ended, so that the next search can resume there. The slots of the unused
+   * numbers below this one held rumors that a pal was still missing.
+   */
+  #pendingTo = 0;
+  /** The number of the oldest rumor whose bytes may be cached in RAM. `#bytesInRam` is the size of that cache. */
+  #oldestInRam = 1;
+  #bytesInRam = 0;
+  /** Records loaded from the journal, by rumor number. `undefined` while loading, and empty if the record is gone. */
+  readonly #loaded = new Map<number, Uint8Array | undefined>();
+
+  constructor(config: LogConfig, key: RumorHashKey, port: LogPort) {
+    this.#config = config;
+    this.#port = port;
+    this.rumors = new RumorTable(config.maxRumors, key);
+  }
+
+  /**
+   * Whether the topic is open to every subscriber. The journal notes this flag for each rumor, so {@link privateTo}
+   * survives a restart.
+   */
+  get isPublic(): boolean {
+    return this.#isPublic;
+  }
+
+  set isPublic(isPublic: boolean) {
+    if (!isPublic) this.privateTo = this.rumors.last;
+    this.#isNumberDue ||= isPublic !== this.#isPublic;
+    this.#isPublic = isPublic;
+  }
+
+  /**
+   * Appends a rumor.
+   * @returns its slot
+   * @throws RangeError when too much waits for the disk
+   */
+  add(
+    id: Uint8Array,
+    idAt: number,
+    body: Uint8Array,
+    reach: number,
+    source: number,
+    stays: boolean,
+    nowMs: number,
+  ): number {
+    if (this.entries.position - (this.#write?.from ?? this.entries.taken) > MAX_UNWRITTEN_BYTES)
+      throw new RangeError('the disk takes nothing');
+    const number = this.#nextNumber();
+    assert(number > this.written, 'a new rumor has a number that none on disk has');
+    const second = Math.floor(nowMs / 1_000);
+    const noted = this.#secondOnDisk(second);
+    if (this.#isNumberDue || noted !== this.#second) this.entries.number(number, noted, this.#isPublic);
+    if (!this.#isPublic) this.privateTo = number;
+    this.#isNumberDue = false;
+    this.#second = noted;
+    const slot = this.rumors.put(number, id, idAt, reach, source, second, HEAD_BYTES + body.length);
+    if (stays) this.rumors.refuse(slot);
+    this.#record(slot, id, idAt, body);
+    this.#trim();
+    return slot;
+  }
+
+  /**
+   * Appends a rumor to the journal again, because its old entry is about to be truncated. Get `record` from
+   * {@link read}.
+   */
+  rewrite(slot: number, record: Uint8Array): void {
+    const { numbers, seconds } = this.rumors;
+    this.entries.number(numbers[slot]!, this.#secondOnDisk(seconds[slot]!), numbers[slot]! > this.privateTo);
+    this.#isNumberDue = true;
+    this.#record(slot, record, ID_AT, record.subarray(HEAD_BYTES));
+  }
+
+  /** Withdraws a rumor, unless it is already on disk. */
+  withdraw(slot: number): void {
+    const record = this.rumors.records[slot];
+    if (record === undefined || this.rumors.numbers[slot]! <= this.written) return;
+    withdraw(record);
+    this.#forget(slot);
+  }
+
+  /**
+   * Returns the buffers of entries (parts) to write to the journal, or none while a write is in progress. Answer with
+   * {@link wrote} or {@link failed}.
+   */
+  take(): readonly Uint8Array[] {
+    if (this.#write !== undefined) {
+      const isRetry = this.#hasFailed;
+      this.#hasFailed = false;
+      return isRetry ? this.#write.parts : [];
+    }
+    if (this.entries.isEmpty) return [];
+    const from = this.entries.taken;
+    this.#write = { parts: this.entries.take(), from, numbers: this.#fresh, last: this.rumors.last };
+    this.#fresh = [];
+    this.#isNumberDue = true;
+    return this.#write.parts;
+  }
+
+  /**
+   * Notes that the journal entries from {@link take} are on disk.
+   * @param position where they begin in the journal
+   */
+  wrote(position: number): void {
+    if (this.#write === undefined) return;
+    const { numbers, from, last } = this.#write;
+    const { positions } = this.rumors;
+    for (const number of numbers) {
+      const slot = this.rumors.slotOf(number);
+      if (slot < 0) continue;
+      positions[slot] = positions[slot]! + position - from;
+      if (number < this.#oldestInRam) this.#freeBytes(slot);
+    }
+    for (const part of this.#write.parts) {
+      this.#offset += part.length;
+      giveBack(part.buffer);
+    }
+    assert(last >= this.written && last <= this.rumors.last, 'the journal takes rumors in the order of their numbers');
+    this.written = last;
+    this.#write = undefined;
+  }
+
+  /** Notes that the write to the journal failed. The next {@link take} returns the same entries, for a retry. */
+  failed(): void {
+    this.#hasFailed = this.#write !== undefined;
+  }
+
+  get isWriting(): boolean {
+    return this.#write !== undefined;
+  }
+
+  /** @returns a rumor's record; `undefined` while it is being read from the journal, `null` if it is gone */
+  read(slot: number): Uint8Array | null | undefined {
+    const { records, numbers, positions, sizes } = this.rumors;
+    const number = numbers[slot]!;
+    if (records[slot] !== undefined) return records[slot];
+    if (!this.#loaded.has(number)) {
+      this.#loaded.set(number, undefined);
+      this.#port.load(number, positions[slot]!, sizes[slot]!);
+    }
+    const record = this.#loaded.get(number);
+    return record?.length === 0 ? null : record;
+  }
+
+  /**
+   * Receives the encoded rumor that `LogPort.load` requested from the journal.
+   * @param record `undefined` if the journal no longer has it
+   */
+  loaded(number: number, record: Uint8Array | undefined): void {
+    this.#loaded.delete(number);
+    this.#loaded.set(number, record ?? new Uint8Array(0));
+    keepNewest(this.#loaded, MAX_LOADED);
+  }
+
+  /**
+   * Begins the next write to the journal with a checkpoint of the rumor table.
+   * @param columns an upper bound on the `source` of all rumors, except for `FRIEND` and `STRANGER`
+   */
+  checkpoint(columns: number): void {
+    assert(this.entries.isEmpty && !this.isWriting, 'a checkpoint holds only rumors that are on disk');
+    const table = this.rumors.image();
+    const { numbers, source, seconds } = table;
+    const discreetTo = this.#port.isDiscreet() ? table.last : this.#discreetTo;
+    for (let slot = 0; discreetTo > 0 && slot < numbers.length; slot += 1) {
+      if (numbers[slot] === 0 || numbers[slot]! > discreetTo) continue;
+      source[slot] = this.#port.kindOf(source[slot]!);
+      seconds[slot] = hourOf(seconds[slot]!);
+    }
+    this.entries.checkpoint(encodeCheckpoint({ table, privateTo: this.privateTo, columns, offset: this.#offset }));
+    this.sinceCheckpoint = 0;
+  }
+
+  /**
+   * Loads the rumor table from the checkpoint at the start of a part (one turn's journal entries), without the rumors
+   * that the journal no longer has.
+   * @param offset the total size of the parts before this one
+   * @param spans the locations of all parts
+   * @returns `false` if the checkpoint does not fit this log. Then nothing has changed
+   */
+  resume(part: Uint8Array, offset: number, spans: readonly Span[]): boolean {
+    const checkpoint = decodeCheckpoint(checkpointIn(part), this.#config.maxRumors);
+    if (checkpoint === undefined) return false;
+    const { rumors } = this;
+    rumors.adopt(checkpoint.table);
+    this.privateTo = checkpoint.privateTo;
+    this.restoredColumns = checkpoint.columns;
+    this.#offset = offset;
+    if (offset === checkpoint.offset) return true;
+    for (let slot = 0; slot < rumors.capacity; slot += 1)
+      if (!isWithin(spans, rumors.positions[slot]!)) rumors.drop(slot);
+    // Force a new checkpoint, which saves future recoveries this scan.
+    this.sinceCheckpoint = Infinity;
+    return true;
+  }
+
+  /** Adds the size of replayed journal entries to the offset that the next checkpoint records. */
+  restoring(part: Uint8Array): void {
+    this.#offset += part.length;
+  }
+
+  /**
+   * Replays one rumor from the journal.
+   * @param position the record's position in the journal
+   * @returns the rumor's number
+   */
+  restore(
+    record: Uint8Array,
+    position: number,
+    number: number | undefined,
+    second: number,
+    reach: number,
+    source: number,
+    stays: boolean,
+  ): number {
+    const { rumors } = this;
+    const assigned = number ?? rumors.last + 1;
+    if (assigned > rumors.last) {
+      rumors.last = assigned - 1;
+      rumors.next();
+    }
+    const slot = rumors.put(assigned, record, ID_AT, reach, source, second, record.length);
+    rumors.positions[slot] = position;
+    rumors.lowest = Math.min(rumors.lowest, assigned);
+    if (source < FRIEND) this.restoredColumns = Math.max(this.restoredColumns, source);
+    this.sinceCheckpoint += 1;
+    if (stays) rumors.refuse(slot);
+    return assigned;
+  }
+
+  /**
+   * Ends recovery.
+   * @param last numbers up to this one were used, even if the journal no longer has their rumors
+   */
+  restored(last: number): void {
+    this.rumors.restored(last);
+    this.written = this.rumors.last;
+    this.#oldestInRam = this.rumors.last + 1;
+  }
+
+  /** Replays a withdrawn rumor, whose number stays unused. */
+  skip(): void {
+    this.rumors.last += 1;
+  }
+
+  /**
+   * Chooses the next rumor's number and frees its slot in the ring buffer. Slots whose rumors a pal is still missing
+   * are skipped, unless they exceed `RETAINED_SHARE` of the slots: then the oldest rumor is evicted.
+   */
+  #nextNumber(): number {
+    const { rumors } = this;
+    const first = rumors.next();
+    const most = rumors.capacity * RETAINED_SHARE;
+    let number = first;
+    if (this.#isPending(first)) {
+      number = Math.max(first, this.#pendingTo);
+      while (number < first + most && this.#isPending(number)) number += 1;
+      this.#pendingTo = number;
+      if (number === first + most) number = first;
+    }
+    for (let skipped = first; skipped < number; skipped += 1) rumors.retain(skipped);
+    if (number > first) this.#isNumberDue = true;
+    const slot = number & (rumors.capacity - 1);
+    if (rumors.numbers[slot] !== 0) this.#drop(slot);
+    while (rumors.retainedCount > most) this.#drop(rumors.slotOf(rumors.oldestRetained!));
+    return number;
+  }
+
+  #isPending(number: number): boolean {
+    const slot = number & (this.rumors.capacity - 1);
+    return this.rumors.numbers[slot] !== 0 && this.#port.isPending(slot);
+  }
+
+  #record(slot: number, id: Uint8Array, idAt: number, body: Uint8Array): void {
+    const { rumors } = this;
+    const hops = rumors.hold[slot] === Hold.stays ? STAYS : rumors.reach[slot]!;
+    const isDiscreet = this.#port.isDiscreet();
+    if (isDiscreet) this.#discreetTo = rumors.last;
+    const source = isDiscreet ? this.#port.kindOf(rumors.source[slot]!) : rumors.source[slot]!;
+    const record = this.entries.rumor(id, idAt, body, hops, source);
+    const before = rumors.records[slot];
+    if (before === undefined) this.#bytesInRam += record.length;
+    else giveBack(before.buffer);
+    rumors.records[slot] = record;
+    rumors.positions[slot] = this.entries.position - record.length;
+    this.#fresh.push(rumors.numbers[slot]!);
+    this.sinceCheckpoint += 1;
+  }
+
+  #secondOnDisk(second: number): number {
+    return this.#port.isDiscreet() ? hourOf(second) : second;
+  }
+
+  #drop(slot: number): void {
+    this.#port.dropped(slot);
+    this.#forget(slot);
+  }
+
+  #forget(slot: number): void {
+    this.#freeBytes(slot);
+    this.rumors.drop(slot);
+  }
+
+  /** Evicts the rumor's record from RAM. */
+  #freeBytes(slot: number): void {
+    const { records, unread, sizes } = this.rumors;
+    const record = records[slot];
+    if (record === undefined) return;
+    giveBack(record.buffer);
+    records[slot] = unread[slot] = undefined;
+    this.#bytesInRam -= sizes[slot]!;
+  }
+
+  /** Evicts the oldest records from RAM until the cache fits `maxBytes`. Unwritten records stay. */
+  #trim(): void {
+    const { rumors } = this;
+    while (this.#bytesInRam > this.#config.maxBytes && this.#oldestInRam <= this.written) {
+      const slot = rumors.slotOf(this.#oldestInRam);
+      if (slot >= 0) this.#freeBytes(slot);
+      this.#oldestInRam += 1;
+    }
+    assert(this.#bytesInRam >= 0, 'the bytes of a rumor are freed once');
+  }
+}
+
+/** Rounds a time down to the hour, so that it does not reveal the order in which nodes received a rumor. */
+function hourOf(second: number): number {
+  return second - (second % HOUR_SECONDS);
+}

@@ -1,0 +1,143 @@
+/** One group commit: all changes that agents made in one event-loop turn. It becomes one record of the journal. */
+import { concat } from '../base/util/concat.ts';
+import { HearsayError } from '../base/errors.ts';
+import type { PeerId } from '../base/ids.ts';
+import { Slab } from '../base/util/slab.ts';
+import { agentOperations } from './agent-state-persistence.ts';
+import type { AgentChanges, AgentNumbers } from './agent-state-persistence.ts';
+import { put } from './database/level-helpers.ts';
+import type { Operation } from './database/level-helpers.ts';
+import { valueKey } from './database/key-layout.ts';
+import type { JournalRecord } from './journal/record.ts';
+import { ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/id-record.ts';
+import type { EventChanges, CommitCallback, Remembered } from './store.ts';
+
+export interface BatchPort {
+  readonly numbers: AgentNumbers;
+  /** Adds packed id records to the seen-set in RAM. */
+  remembered(records: Uint8Array): void;
+  /** A 16-bit hash of the peer that sent a rumor, for fair eviction in the seen-set. See seen/source-tags.ts. */
+  tagOf(peer: PeerId | undefined): number;
+}
+
+const NONE: readonly never[] = [];
+const NO_IDS = new Uint8Array(0);
+
+/** The allocator for the seen-set records of group commits, which live only until they are written. */
+const slab = new Slab();
+
+export class Batch {
+  readonly #port: BatchPort;
+  readonly #agents = new Map<string, AgentChanges>();
+  /** The most recently changed agent, cached because most of a batch belongs to one agent. */
+  #last: AgentChanges | undefined;
+  /** The commit callback of each event in this batch. `place` is the index of the event's rumors in `#rumors`. */
+  readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
+  readonly #rumors: JournalRecord['rumors'][number][] = [];
+  /**
+   * The values that this batch writes for the node itself, not for an agent, such as the address book. An empty value
+   * deletes its key.
+   */
+  readonly values: Map<string, Uint8Array> = new Map();
+  /**
+   * The batch's updates of the seen-set, as packed id records (seen/id-record.ts): one array for each event that has
+   * any.
+   */
+  readonly #ids: Uint8Array[] = [];
+  /** Callbacks that run once the batch is on disk or has failed. */
+  readonly waiting: (() => void)[] = [];
+
+  constructor(port: BatchPort) {
+    this.#port = port;
+  }
+
+  get isEmpty(): boolean {
+    return this.#callbacks.length + this.values.size === 0;
+  }
+
+  add(
+    { agent, saves = NONE, timers = NONE, remember = NONE, handed, rumors = NONE }: EventChanges,
+    done: CommitCallback,
+  ): void {
+    const mine = this.#of(agent);
+    for (const { key, value } of saves) mine.saved.set(key, value);
+    for (const { wire, atMs } of timers) mine.timers.set(wire, atMs);
+    if (handed !== undefined) mine.handed = handed;
+    const place = rumors.length > 0 ? this.#rumors.push({ agent, parts: rumors }) - 1 : undefined;
+    if (remember.length > 0) this.#remember(remember, mine.number);
+    this.#callbacks.push({ done, place });
+  }
+
+  #remember(entries: readonly Remembered[], agent: number): void {
+    const bytes = slab.take(entries.length * ID_RECORD_BYTES);
+    this.#ids.push(bytes);
+    let at = 0;
+    for (const entry of entries) {
+      writeIdRecord(bytes, at, entry.id, packSeen(entry), this.#port.tagOf(entry.from), agent);
+      at += ID_RECORD_BYTES;
+    }
+    this.#port.remembered(bytes);
+  }
+
+  record(): JournalRecord {
+    return {
+      operations: this.#operations(),
+      ids: this.#ids.length > 1 ? concat(this.#ids) : (this.#ids[0] ?? NO_IDS),
+      rumors: this.#rumors,
+    };
+  }
+
+  /** Calls every commit callback. @param rumorsAt the positions of the rumors, as the journal returned them */
+  settle(error: Error | undefined, rumorsAt: readonly number[]): void {
+    if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
+    for (const { done, place } of this.#callbacks) {
+      try {
+        done(error, place === undefined ? undefined : rumorsAt[place]);
+      } catch (thrown) {
+        // The other callbacks must still run, so the error is rethrown later as an uncaught exception.
+        queueMicrotask(() => {
+          throw thrown;
+        });
+      }
+    }
+    for (const resolve of this.waiting) resolve();
+  }
+
+  get size(): number {
+    return this.#callbacks.length;
+  }
+
+  #operations(): Operation[] {
+    const operations = agentOperations(this.#agents.values(), this.#port.numbers);
+    for (const [key, value] of this.values)
+      operations.push(value.length === 0 ? { type: 'del', key: valueKey(key) } : put(valueKey(key), value));
+    return operations;
+  }
+
+  #of(agent: string): AgentChanges {
+    if (this.#last?.agent === agent) return this.#last;
+    let changes = this.#agents.get(agent);
+    if (changes === undefined)
+      this.#agents.set(
+        agent,
+        (changes = {
+          agent,
+          number: this.#port.numbers.of(agent),
+          saved: new Map(),
+          timers: new Map(),
+          handed: undefined,
+        }),
+      );
+    this.#last = changes;
+    return changes;
+  }
+}
+
+export function notWritten(count: number, cause: unknown): HearsayError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return new HearsayError('HEARSAY_STORE_FAILED', {
+    field: 'store',
+    message: `${count} events could not be written: ${reason}`,
+    cause,
+  });
+}

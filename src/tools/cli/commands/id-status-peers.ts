@@ -1,0 +1,48 @@
+/** `hearsay id`, `status` and `peers`: read-only queries about a node. */
+import { access } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { HearsayError } from '../../../base/errors.ts';
+import { openIdentity } from '../../../transport/identity.ts';
+import { homeDirOption, jsonOption } from '../arguments.ts';
+import type { CommonOptions } from '../arguments.ts';
+import { ask, startCommandFor } from '../control-client.ts';
+import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
+import { print } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { relationText } from './pals.ts';
+import { statusLines } from './format-status.ts';
+
+export function addNode(program: Command, terminal: Terminal): void {
+  const add = (name: string, description: string): Command =>
+    program.command(name).description(description).addOption(homeDirOption()).addOption(jsonOption());
+  add('id', "print the node's peer id, even if it is not running").action(async ({ dir, json }: CommonOptions) => {
+    const id = await idOf(dir);
+    print(terminal, json, { id }, [id]);
+  });
+  add('status', 'print a summary of a running node').action(async ({ dir, json }: CommonOptions) => {
+    const status = (await ask(dir, { do: 'status' })) as NodeStatus;
+    print(terminal, json, status, statusLines(status));
+  });
+  add('peers', 'list the peers that a running node is connected to').action(async ({ dir, json }: CommonOptions) => {
+    for (const peer of (await ask(dir, { do: 'peers' })) as readonly PeerRow[])
+      print(terminal, json, peer, [`${peer.id}  ${relationText(peer.relation)}`]);
+  });
+}
+
+/**
+ * Reads a node's peer id from its directory. This function never creates an identity: only a running node may, because
+ * that node holds the directory's lock.
+ * @throws HearsayError `HEARSAY_BAD_IDENTITY` if there is no node
+ */
+export async function idOf(dir: string): Promise<string> {
+  await access(join(dir, 'identity')).catch((cause: unknown) => {
+    throw new HearsayError('HEARSAY_BAD_IDENTITY', {
+      field: '--dir',
+      message: `There is no node in ${dir}. Create one with \`${startCommandFor(dir)}\`.`,
+      value: dir,
+      cause,
+    });
+  });
+  return (await openIdentity(dir)).id;
+}

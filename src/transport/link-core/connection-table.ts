@@ -1,0 +1,148 @@
+/** The link core's table of connections, by stage, with the timeout of each stage. Sans-I/O. */
+import type { PeerId } from '../../base/ids.ts';
+import type { ConnectionId, LinkLimits } from './inputs-and-effects.ts';
+
+/**
+ * How long a connection may stay `losing` or `leaving`, so that messages in flight arrive. When a link migrates off a
+ * relay, up to 2 MiB may still be in flight there, which takes 16 s at the relay's rate limit. A `leaving` connection
+ * gets less time, because the node may be closing.
+ */
+const DRAIN_MS = { losing: 30_000, leaving: 2_000 };
+
+/**
+ * The life cycle of a connection. dialling: outbound, not authenticated yet. accepted: inbound, not authenticated yet.
+ * linked: the peer's link uses it. losing: the peer has a better connection, but this one is read until both sides have
+ * sent goaway. leaving: being closed.
+ */
+export type Stage = 'dialling' | 'accepted' | 'linked' | 'losing' | 'leaving';
+
+/** The link core's state of one connection. */
+export interface ConnectionState {
+  readonly id: ConnectionId;
+  readonly dialled: boolean;
+  /** The remote peer, once authenticated. */
+  peer: PeerId | undefined;
+  readonly hostPrefix: string;
+  /** The host of the relay, if the connection came in through one. */
+  readonly carrier: string | undefined;
+  /** Whether the connection is relayed. Known once authenticated. */
+  isCarried: boolean;
+  stage: Stage;
+  /** When the connection entered its stage. */
+  sinceMs: number;
+  /**
+   * The count of received frames at the last liveness check. A higher count at the next check shows that the peer is
+   * alive.
+   */
+  frames: number;
+  heardAtMs: number;
+  /** When we sent a ping that is still unanswered. */
+  pingedAtMs: number | undefined;
+  /** How long the peer may take to answer the pending ping. */
+  patienceMs: number;
+  /** Since when the send buffer has held more than `maxStalledBytes`. */
+  stalledSinceMs: number | undefined;
+  /** Whether the send buffer exceeded `maxBufferedBytes`, and has not been reported as drained since. */
+  congested: boolean;
+  saidGoaway: boolean;
+  heardGoaway: boolean;
+}
+
+const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
+
+/**
+ * All connections of a node, by id and by stage. Callers check the limit of a stage before they add to it. Only the
+ * limits of `losing` and `leaving` are checked here, by `surplus`.
+ */
+export class Connections {
+  readonly #limits: LinkLimits;
+  readonly #byId = new Map<ConnectionId, ConnectionState>();
+  /** The connections of each stage, oldest first. A stage has one timeout, so its first connection expires first. */
+  readonly #stages: Readonly<Record<Stage, Set<ConnectionState>>> = {
+    dialling: new Set(),
+    accepted: new Set(),
+    linked: new Set(),
+    losing: new Set(),
+    leaving: new Set(),
+  };
+
+  constructor(limits: LinkLimits) {
+    this.#limits = limits;
+  }
+
+  get(id: ConnectionId): ConnectionState | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** The connections of a stage, oldest first. A copy, so that callers can change their stages while iterating. */
+  in(stage: Stage): ConnectionState[] {
+    return [...this.#stages[stage]];
+  }
+
+  count(stage: Stage): number {
+    return this.#stages[stage].size;
+  }
+
+  add(id: ConnectionId, stage: Stage, nowMs: number, hostPrefix = '', carrier?: string): ConnectionState {
+    const connection: ConnectionState = {
+      id,
+      dialled: stage === 'dialling',
+      peer: undefined,
+      hostPrefix,
+      carrier,
+      isCarried: false,
+      stage,
+      sinceMs: nowMs,
+      frames: 0,
+      heardAtMs: nowMs,
+      pingedAtMs: undefined,
+      patienceMs: Infinity,
+      stalledSinceMs: undefined,
+      congested: false,
+      saidGoaway: false,
+      heardGoaway: false,
+    };
+    this.#byId.set(id, connection);
+    this.#stages[stage].add(connection);
+    return connection;
+  }
+
+  move(connection: ConnectionState, stage: Stage, nowMs: number): void {
+    this.#stages[connection.stage].delete(connection);
+    this.#stages[stage].add(connection);
+    connection.stage = stage;
+    connection.sinceMs = nowMs;
+  }
+
+  forget(connection: ConnectionState): void {
+    this.#byId.delete(connection.id);
+    this.#stages[connection.stage].delete(connection);
+  }
+
+  /** The oldest `losing` or `leaving` connection, if either stage holds more than `maxLinks`. */
+  surplus(): ConnectionState | undefined {
+    for (const stage of ['losing', 'leaving'] as const) {
+      if (this.#stages[stage].size > this.#limits.maxLinks) return first(this.#stages[stage]);
+    }
+    return undefined;
+  }
+
+  expired(nowMs: number): ConnectionState[] {
+    return EXPIRING.flatMap((stage) => this.in(stage).filter((connection) => this.#expiresMs(connection) <= nowMs));
+  }
+
+  /** The monotonic time at which the next connection exceeds the timeout of its stage, or `Infinity`. */
+  get earliestMs(): number {
+    const firsts = EXPIRING.map((stage) => first(this.#stages[stage]));
+    return Math.min(...firsts.map((connection) => (connection === undefined ? Infinity : this.#expiresMs(connection))));
+  }
+
+  #expiresMs({ stage, sinceMs }: ConnectionState): number {
+    return sinceMs + (stage === 'losing' || stage === 'leaving' ? DRAIN_MS[stage] : this.#limits.handshakeTimeoutMs);
+  }
+}
+
+function first<Item>(items: Iterable<Item>): Item | undefined {
+  for (const item of items) return item;
+  return undefined;
+}

@@ -1,0 +1,102 @@
+/**
+ * Subscribes to the two local sources of peers: the pals agent, and the topic's overlay. See test/rules.md#w24 and
+ * test/rules.md#w25. Sans-I/O.
+ */
+import type { GossipConfig } from '../config.ts';
+import type { Audience } from './hear-tell-enforcement.ts';
+import type { Context } from './context.ts';
+import type { RequestedOverlayRole, PalsList } from './inputs-and-effects.ts';
+
+/** The delay before retrying a refused watch of this node's pals agent or overlay (Urbit's value for pals). */
+const LOCAL_RETRY_MS = 60_000;
+
+export class LocalWatches<Body> {
+  readonly #context: Context<Body>;
+  readonly #audience: Audience<Body>;
+  /** The lists of pals whose watch was refused, and whose retry timer is running. */
+  readonly #palsRetries: Set<PalsList> = new Set();
+  /** The watch of the overlay was refused, and its retry timer is running. */
+  #overlayRetry = false;
+
+  constructor(context: Context<Body>, audience: Audience<Body>) {
+    this.#context = context;
+    this.#audience = audience;
+  }
+
+  started(): void {
+    this.#context.emit({ type: 'WatchPals', list: 'targets' });
+    this.#context.emit({ type: 'WatchPals', list: 'leeches' });
+    this.joinOverlay();
+  }
+
+  palsRefused(list: PalsList, reason: string): void {
+    this.#forgetPals(list);
+    this.#palsRetries.add(list);
+    this.#context.notice({ name: 'pals-refused', reason });
+    this.#context.emit({ type: 'SetTimer', timer: { of: 'pals', list }, delayMs: LOCAL_RETRY_MS });
+  }
+
+  palsKicked(list: PalsList): void {
+    this.#forgetPals(list);
+    this.#context.emit({ type: 'WatchPals', list });
+  }
+
+  overlayRefused(reason: string): void {
+    this.#forgetNeighbors();
+    this.#overlayRetry = true;
+    this.#context.notice({ name: 'overlay-refused', reason });
+    this.#context.emit({ type: 'SetTimer', timer: { of: 'overlay' }, delayMs: LOCAL_RETRY_MS });
+  }
+
+  /**
+   * Joins the topic's overlay in the role (`member` or `leaf`) that `hear` and `tell` imply, if any. Neighbours from a
+   * previous role are forgotten.
+   */
+  joinOverlay(): void {
+    this.#forgetNeighbors();
+    this.#overlayRetry = false;
+    const role = overlayRole(this.#context.config);
+    if (role !== undefined) this.#context.emit({ type: 'WatchOverlay', role });
+  }
+
+  /**
+   * Joins or leaves the overlay if a change of `hear` or `tell` implies another role in it.
+   * @param before the previous config
+   */
+  changed(before: GossipConfig): void {
+    const role = overlayRole(this.#context.config);
+    if (role === overlayRole(before)) return;
+    if (this.#overlayRetry) this.#context.emit({ type: 'CancelTimer', timer: { of: 'overlay' } });
+    if (role === undefined) this.#context.emit({ type: 'LeaveOverlay' });
+    this.joinOverlay();
+  }
+
+  // Timers outlive the process, so a retry timer from before a restart may fire. The two methods below ignore such a
+  // timer.
+
+  retryPals(list: PalsList): void {
+    if (this.#palsRetries.delete(list)) this.#context.emit({ type: 'WatchPals', list });
+  }
+
+  retryOverlay(): void {
+    if (this.#overlayRetry) this.joinOverlay();
+  }
+
+  /**
+   * Empties the list of targets or leeches while it is not watched, because removals of pals are missed then. Unlike in
+   * Urbit, no peer counts as a pal until the pals agent names it again.
+   */
+  #forgetPals(list: PalsList): void {
+    for (const peer of this.#context.peers.clear(list)) this.#audience.review(peer);
+  }
+
+  #forgetNeighbors(): void {
+    for (const peer of this.#context.peers.clear('neighbors')) this.#audience.review(peer);
+  }
+}
+
+/** The role in the topic's overlay that `hear` and `tell` imply; `undefined` if the node stays out of the overlay. */
+function overlayRole({ hear, tell }: GossipConfig): RequestedOverlayRole | undefined {
+  if (hear !== 'anybody' && tell !== 'anybody') return undefined;
+  return hear === tell ? 'member' : 'leaf';
+}

@@ -1,0 +1,74 @@
+/**
+ * Collects the rumors (first answers) with which an agent's `onWatch` greets a new subscriber. An answer whose data
+ * cannot be sent is dropped and reported. Failing the event would refuse the subscription at every reconnection, so the
+ * peer would get no new messages either.
+ */
+import type { Bowl, Effect } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { Input } from '../core/inputs-and-effects.ts';
+import type { Body } from '../rumor/decode-body.ts';
+
+/** An upper bound on the bytes that the exchange adds to each queued answer. */
+const OVERHEAD_BYTES = 32;
+/**
+ * The errors that only drop one rumor from a new subscriber's greeting. Any other, such as an unknown mark, is a bug
+ * and fails the event.
+ */
+const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
+
+export class Greeting {
+  readonly #to: PeerId;
+  readonly #bowl: Bowl;
+  #bytes = 0;
+  #dropped = 0;
+  /** The error of the earliest answer that was dropped. */
+  #error: HearsayError | undefined;
+
+  constructor(to: PeerId, bowl: Bowl) {
+    this.#to = to;
+    this.#bowl = bowl;
+  }
+
+  /**
+   * Encodes one rumor of a new subscriber's greeting, as an input for the gossip core.
+   * @param isLastHop send the rumor to this subscriber even if the rumor has no hops left. The subscriber does not
+   *   forward it
+   * @returns `undefined` if the answer is dropped
+   */
+  add(
+    encode: () => { readonly id: RumorId; readonly body: Required<Body> },
+    isLastHop: boolean,
+  ): Input<Body> | undefined {
+    try {
+      const { id, body } = encode();
+      this.#reserve(body.bytes.length + OVERHEAD_BYTES);
+      return { type: 'FirstAnswerGiven', to: this.#to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
+    } catch (error) {
+      if (!(error instanceof HearsayError && DATA_ERRORS.includes(error.code))) throw error;
+      this.#dropped += 1;
+      this.#error ??= error;
+      return undefined;
+    }
+  }
+
+  /** The `answer-dropped` event; `undefined` if no answer was dropped. */
+  report(): Effect | undefined {
+    const error = this.#error;
+    if (error === undefined) return undefined;
+    const event = { name: 'answer-dropped', peer: this.#to, count: this.#dropped, reason: error.message, error };
+    return { type: 'report', report: { type: 'event', event } };
+  }
+
+  /** Enforces `limits.maxQueuedBytes`, beyond which the host would kick the subscriber as a slow reader. */
+  #reserve(bytes: number): void {
+    const { maxQueuedBytes } = this.#bowl.limits;
+    if (this.#bytes + bytes > maxQueuedBytes)
+      throw new HearsayError('HEARSAY_TOO_LARGE', {
+        field: 'onWatch',
+        message: `The answers to one subscriber take more than limits.maxQueuedBytes (${maxQueuedBytes}).`,
+      });
+    this.#bytes += bytes;
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * A call of a shared method: its payload on the wire, and its position in the total order of calls.
+ *
+ * The mark is the method's name. The payload is the map `{ count, nonce, data }`, signed like that of a `signed` mark
+ * unless the caller hides with `pass`. `count` is a Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
+ */
+import type { Bowl, Mark } from '../../base/agent.ts';
+import { expect } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { claimedAuthor, defineMarks, signedBody } from '../../marks/define-marks.ts';
+import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
+import { decodePayload } from '../../marks/payload.ts';
+import { validate } from '../../marks/schema-validation.ts';
+import type { Schema } from '../../marks/schema-validation.ts';
+
+/** A call's position in the total order: its Lamport timestamp, then its id. */
+export interface CallPosition {
+  readonly count: number;
+  readonly id: string;
+}
+
+/** A call of a shared method, as the object's call log stores it. */
+export interface Call {
+  readonly count: number;
+  readonly id: RumorId;
+  readonly method: Mark;
+  /** The payload as on the wire, so that the call can be sent to a new subscriber with its author's signature. */
+  readonly payload: Uint8Array;
+  /** The proven author. Missing from calls that were made with `pass`. */
+  readonly by?: PeerId;
+  /** The call had hops left at this node, so new subscribers may receive it. */
+  readonly mayTravel: boolean;
+  /**
+   * The user made the call with `hops: 0`. It is never sent to a new subscriber, not even on a device restored from a
+   * backup.
+   */
+  readonly isLocal?: true;
+}
+
+/** The data of a call's rumor, between the object's agent and the wrapper. */
+export interface CallMessage {
+  readonly count: number;
+  readonly payload: Uint8Array;
+  /** The method's argument, for the app's streams. */
+  readonly data?: unknown;
+}
+
+interface Body {
+  readonly count: number;
+  /** Makes two calls with equal count and argument distinct rumors. */
+  readonly nonce: number;
+  readonly data: unknown;
+}
+
+/** Sorts calls into the order in which every node applies them. */
+export function byOrder(a: CallPosition, b: CallPosition): number {
+  return a.count - b.count || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
+}
+
+/**
+ * The codec of a wrapped object's calls. Nodes with and without `pass` can share an object, so it reads both signed and
+ * unsigned calls.
+ */
+export class CallCodec implements MarkCodec {
+  readonly #schemas: ReadonlyMap<Mark, Schema>;
+  readonly #signed: MarkCodec;
+  readonly #unsigned: MarkCodec;
+  readonly #needsAuthor: boolean;
+
+  /** @param needsAuthor whether unsigned calls are invalid */
+  constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean) {
+    const bodies = [...schemas].map(([method, schema]) => [method, bodySchema(schema)] as const);
+    this.#schemas = schemas;
+    this.#signed = defineMarks(Object.fromEntries(bodies.map(([name, schema]) => [name, { schema, signed: true }])));
+    this.#unsigned = defineMarks(Object.fromEntries(bodies));
+    this.#needsAuthor = needsAuthor;
+  }
+
+  has(mark: Mark): boolean {
+    return this.#schemas.has(mark);
+  }
+
+  /**
+   * Validates and encodes a local call.
+   * @throws HearsayError as {@link MarkCodec.encode}
+   */
+  payloadOf(method: Mark, count: number, data: unknown, isSigned: boolean, bowl: Bowl): Uint8Array {
+    const nonce = bowl.random.below(2 ** 21) * 2 ** 32 + bowl.random.below(2 ** 32);
+    const marks = isSigned ? this.#signed : this.#unsigned;
+    return marks.encode(method, { count, nonce, data } satisfies Body, bowl.limits.maxPayloadBytes, bowl);
+  }
+
+  /**
+   * Returns the payload that the agent already encoded with {@link payloadOf}, since its call log stores the same
+   * bytes.
+   */
+  encode(mark: Mark, message: unknown): Uint8Array {
+    const { payload } = (message ?? {}) as Partial<CallMessage>;
+    expect(isBytes(payload), 'mark', 'to be published with `app.call`', mark);
+    return payload;
+  }
+
+  decode(mark: Mark, payload: Uint8Array, agent?: string): MarkVerdict {
+    const isSigned = this.#needsAuthor || claimedAuthor(payload) !== undefined;
+    const found = (isSigned ? this.#signed : this.#unsigned).decode(mark, payload, agent);
+    if (found.verdict !== 'valid') return found;
+    const { count, data } = found.data as Body;
+    // `payload` is part of a frame, which is overwritten after this call.
+    return { ...found, data: { count, data, payload: new Uint8Array(payload) } satisfies CallMessage };
+  }
+
+  /**
+   * The argument of a stored call. It is decoded anew each time, so a method may keep and change it.
+   * @throws Error if this version of the app no longer accepts the call
+   */
+  argumentOf({ method, payload, by }: Call): unknown {
+    const schema = this.#schemas.get(method);
+    const decoded = decodePayload(by === undefined ? payload : signedBody(payload));
+    if (schema === undefined || !decoded.ok) throw new Error(`\`${method}\` is not among \`methods\`.`);
+    if (this.#needsAuthor && by === undefined) throw new Error(`This call of \`${method}\` has no author for \`by\`.`);
+    const body = (Array.isArray(decoded.value) ? decoded.value[2] : decoded.value) as Body;
+    return checked(schema, body.data);
+  }
+}
+
+function bodySchema(argument: Schema): Schema {
+  return (given): Body => {
+    const { count, nonce, data } = (given ?? {}) as Body;
+    if (!Number.isSafeInteger(count) || count < 1 || !Number.isSafeInteger(nonce)) throw new Error('not a call');
+    return { count, nonce, data: checked(argument, data) };
+  };
+}
+
+/** @returns the schema's output @throws Error with the schema's reason */
+export function checked(schema: Schema, data: unknown): unknown {
+  const result = validate(schema, data);
+  if (!result.ok) throw new Error(result.reason);
+  return result.value;
+}

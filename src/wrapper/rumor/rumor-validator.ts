@@ -1,0 +1,155 @@
+/**
+ * The single point of validation for rumors from peers (test/rules.md#one-way-in), whether they come over a link, as a
+ * poke, or out of quarantine.
+ */
+import type { Bowl, RawRumor, ReadRumor, Report } from '../../base/agent.ts';
+import { isHalfOf } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { claimedAuthor } from '../../marks/define-marks.ts';
+import type { MarkCodec } from '../../marks/define-marks.ts';
+import type { GossipCore } from '../core/core.ts';
+import type { Input, Verdict } from '../core/inputs-and-effects.ts';
+import { NEVER } from '../core/rumor-policy.ts';
+import { COUNTED } from '../effects/host-effects.ts';
+import { readQuarantine } from '../saved/quarantine-entries.ts';
+import type { SavedRumor } from '../saved/quarantine-entries.ts';
+import { readBody } from './decode-body.ts';
+import type { Body, ShownData } from './decode-body.ts';
+import { KNOWN_KINDS, parsePassed, parseRumor, rumorId } from '../../marks/rumor-format.ts';
+import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
+
+/** A rumor that came over a link and waits for the agent. */
+export interface ReceivedRumor extends ReadRumor {
+  /** The hops that the rumor has left at this node. */
+  readonly hops: number;
+  /**
+   * The agent already had the rumor on arrival, as one held for proxy passing. This is noted on arrival, because the
+   * node may stop holding the rumor before this copy is delivered.
+   */
+  readonly had: boolean;
+  /**
+   * If the rumor was new on arrival, the token `GossipRun.#since` at that time. While that token is current, delivery
+   * needs no second lookup in the seen-set.
+   */
+  readonly newSince: object | undefined;
+  readonly verdict: Verdict;
+  readonly body: Body;
+  /** The rumor's author is blocked, so it is neither forwarded nor delivered. */
+  readonly isBlocked: boolean;
+  /** The encoded size of the rumor, in bytes. */
+  readonly size: number;
+}
+
+export class Intake {
+  readonly #marks: MarkCodec;
+  readonly #core: GossipCore<Body>;
+  readonly #agent: string;
+
+  /** @param agent the name of the app */
+  constructor(marks: MarkCodec, core: GossipCore<Body>, agent: string) {
+    this.#marks = marks;
+    this.#agent = agent;
+    this.#core = core;
+  }
+
+  /**
+   * Validates a rumor inside a frame, which is overwritten after this call.
+   * @param newSince see {@link ReceivedRumor}
+   */
+  read(
+    { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
+    { limits, isFollowed, trust }: Bowl,
+    newSince: object | undefined,
+  ): ReceivedRumor | RumorFault {
+    const rumor = parseRumor(bytes.subarray(bodyAt, end), limits.maxPayloadBytes);
+    if (typeof rumor === 'string') return rumor;
+    const id = rumorId(this.#agent, rumor.mark, rumor.payload);
+    if (!isHalfOf(id, bytes, idAt)) return 'wrong-id';
+    const { verdict, shown } = readBody(this.#marks, rumor, this.#agent);
+    const body = verdict.type === 'unknown' ? { shown, bytes: rumor.bytes.slice() } : { shown };
+    const isBlocked = isByBlocked(rumor, trust);
+    const { delayMs, leastReach } = isBlocked ? NEVER : this.#core.relaying(id, verdict);
+    const reach = Math.max(hops, leastReach);
+    const isRelayed = reach > 0 && delayMs < Infinity && this.#core.config.hops > 0 && from !== undefined;
+    const relayed: Report | undefined = !isRelayed
+      ? undefined
+      : isFollowed === false
+        ? COUNTED.relayed.report
+        : { type: 'relayed', rumor: { id, ...shown, hops: reach - 1, src: from } };
+    const had = this.#core.isDelivered(id);
+    return {
+      id,
+      hops,
+      had,
+      newSince: had ? undefined : newSince,
+      verdict,
+      body,
+      isBlocked,
+      size: rumor.bytes.length,
+      delayMs,
+      leastReach,
+      report: verdict.type === 'invalid' ? invalidData(verdict, from) : relayed,
+    };
+  }
+
+  /**
+   * Validates a rumor for which this node is asked to be the proxy (test/rules.md#w19).
+   * @returns `undefined` if it is unreadable or its author is blocked: refuse it, so that the sender finds another
+   *   proxy
+   */
+  poke(data: unknown, { src: from, limits, seen, trust }: Bowl): Input<Body> | undefined {
+    const passed = parsePassed(data, limits.maxPayloadBytes);
+    if (typeof passed === 'string' || !KNOWN_KINDS.includes(passed.rumor.kind)) return undefined;
+    const { hops, rumor } = passed;
+    if (isByBlocked(rumor, trust)) return undefined;
+    const id = rumorId(this.#agent, rumor.mark, rumor.payload);
+    const { verdict, shown } = readBody(this.#marks, rumor, this.#agent);
+    return {
+      type: 'RumorPoked',
+      id,
+      from,
+      hops,
+      seen: seen(id),
+      verdict,
+      bytes: rumor.bytes.length,
+      body: { shown, bytes: rumor.bytes },
+    };
+  }
+
+  /**
+   * The rumors that were set aside as unknown (quarantined) and that this version of the app can read. `unreadable` has
+   * the keys of the saved values that are damaged.
+   */
+  readable(bowl: Bowl): {
+    readonly rumors: readonly { readonly id: RumorId; readonly from: PeerId }[];
+    readonly unreadable: readonly string[];
+  } {
+    const { entries, unreadable } = readQuarantine(bowl);
+    return { rumors: entries.filter((entry) => this.#isReadable(entry)), unreadable };
+  }
+
+  /**
+   * Decodes a rumor's data for the agent.
+   * @param rumor one that {@link readable} listed
+   */
+  show(rumor: WireRumor): ShownData {
+    return readBody(this.#marks, rumor, this.#agent).shown;
+  }
+
+  #isReadable({ rumor: { kind, mark } }: SavedRumor): boolean {
+    return KNOWN_KINDS.includes(kind) && this.#marks.has(mark);
+  }
+}
+
+/** Whether the claimed author is blocked. The claim needs no verification: a forger only loses its own rumor. */
+function isByBlocked({ payload }: WireRumor, trust: Bowl['trust']): boolean {
+  const author = claimedAuthor(payload);
+  return author !== undefined && trust?.isBlocked(author) === true;
+}
+
+function invalidData({ reason, error }: Extract<Verdict, { type: 'invalid' }>, peer: PeerId | undefined): Report {
+  return {
+    type: 'event',
+    event: { name: 'invalid-data', reason, ...(peer !== undefined && { peer }), ...(error !== undefined && { error }) },
+  };
+}

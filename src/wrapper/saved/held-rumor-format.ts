@@ -1,0 +1,72 @@
+/**
+ * The disk format of rumors that are held for proxy passing. An entry does not reveal whether this node is the author.
+ */
+import type { Bowl } from '../../base/agent.ts';
+import { isPeerId } from '../../base/ids.ts';
+import type { MarkCodec } from '../../marks/define-marks.ts';
+import type { GossipEffect } from '../core/inputs-and-effects.ts';
+import type { RestoredRumor } from '../core/proxy-passing.ts';
+import { bytesOf, readBody } from '../rumor/decode-body.ts';
+import type { Body } from '../rumor/decode-body.ts';
+import { KNOWN_KINDS, parsePassed, passedRumor } from '../../marks/rumor-format.ts';
+import { HELD_KEYS } from './reserved-wires-and-keys.ts';
+
+export function heldValue({
+  hops,
+  successor,
+  deadlineMs,
+  delivered,
+  body,
+}: Extract<GossipEffect<Body>, { type: 'SaveHeld' }>): unknown {
+  return { rumor: passedRumor(bytesOf(body), hops), successor: successor ?? null, deadlineMs, delivered };
+}
+
+/**
+ * Reads the rumors held for proxy passing from the agent's saved values. `unreadable` has the keys of the values that
+ * are damaged, or invalid for this version of the app.
+ */
+export function readHeld(
+  marks: MarkCodec,
+  { saved, limits, agent }: Pick<Bowl, 'saved' | 'limits' | 'agent'>,
+): { readonly entries: readonly RestoredRumor<Body>[]; readonly unreadable: readonly string[] } {
+  const entries: RestoredRumor<Body>[] = [];
+  const unreadable: string[] = [];
+  for (const key of saved.keys()) {
+    const id = HELD_KEYS.subjectOf(key);
+    if (id === undefined) continue;
+    const entry = readEntry(marks, saved.get(key), limits.maxPayloadBytes, agent);
+    if (entry === undefined) unreadable.push(key);
+    else entries.push({ id, ...entry });
+  }
+  return { entries, unreadable };
+}
+
+function readEntry(
+  marks: MarkCodec,
+  value: unknown,
+  maxPayloadBytes: number,
+  agent: string,
+): Omit<RestoredRumor<Body>, 'id'> | undefined {
+  if (typeof value !== 'object' || value === null) return undefined;
+  const { rumor: data, successor, deadlineMs, delivered } = value as Readonly<Record<string, unknown>>;
+  const passed = parsePassed(data, maxPayloadBytes);
+  if (
+    typeof passed === 'string' ||
+    !KNOWN_KINDS.includes(passed.rumor.kind) ||
+    typeof deadlineMs !== 'number' ||
+    !(successor === null || isPeerId(successor))
+  )
+    return undefined;
+  const { hops, rumor } = passed;
+  const { verdict, shown } = readBody(marks, rumor, agent);
+  if (verdict.type === 'invalid') return undefined;
+  const { bytes } = rumor;
+  return {
+    body: { shown, bytes },
+    bytes: bytes.length,
+    deadlineMs,
+    hops,
+    successor: successor ?? undefined,
+    delivered: delivered === true,
+  };
+}

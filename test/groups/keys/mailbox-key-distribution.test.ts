@@ -1,0 +1,84 @@
+/** The letters of a device leave, or somebody learns that they did not. */
+import { expect, test } from '@jest/globals';
+import { KeyDistribution } from '../../../src/groups/keys/mailbox-key-distribution.ts';
+import { boxPublicKeyOf } from '../../../src/groups/keys/sealed-box.ts';
+import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
+import { Keyring, shortHash } from '../../../src/groups/keys/group-crypto.ts';
+import type { PeerId } from '../../../src/base/ids.ts';
+import type { Post } from '../../../src/groups/keepers/server/wire.ts';
+
+const [ANN, BOB, CAT] = ['a', 'b', 'c'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
+const AT_CAT = { keeping: [CAT], answering: [CAT], isClosed: false };
+const SECRET = new Uint8Array(32).fill(1);
+/** Begins with Bob's id, as his statements do. */
+const BY_BOB = new Uint8Array(200).fill(0xbb);
+
+function annsMail(statementBytes: number, saved: ReadonlyMap<string, unknown> = new Map()) {
+  const ring = new Keyring(new Uint8Array(32));
+  ring.add(SECRET);
+  const members = {
+    members: new Map([ANN, BOB].map((device) => [device, { device, isIn: true }])),
+    secrets: [shortHash(SECRET)],
+    keyProof: [new Uint8Array(statementBytes)],
+    profileProof: [new Uint8Array(200)],
+    removalProofs: [],
+    mayRead: (device: PeerId) => device !== CAT,
+    sealedBoxKey: () => boxPublicKeyOf(SECRET),
+  } as unknown as MembershipLog;
+  const seen = { posts: [] as Post[], tooLarge: 0, nowMs: 0 };
+  const mail = new KeyDistribution(
+    {
+      our: ANN,
+      members,
+      ring,
+      now: () => seen.nowMs,
+      save: () => undefined,
+      post: (_keeper, post) => void seen.posts.push(post),
+      tooLarge: () => void (seen.tooLarge += 1),
+    },
+    saved,
+    false,
+  );
+  return { mail, seen };
+}
+
+test('a statement that fits no letter is reported, and the largest one that fits leaves', () => {
+  const outcomes = [4_007, 4_008].map((bytes) => {
+    const { mail, seen } = annsMail(bytes);
+    mail.writeSecrets();
+    mail.flush(AT_CAT);
+    return [seen.posts.map((post) => post.bytes.length <= 4_096), seen.tooLarge];
+  });
+  expect(outcomes).toEqual([
+    [[true, true], 0],
+    [[], 1],
+  ]);
+});
+
+test('a letter that a keeper refuses still waits, and is posted again after ever longer pauses', () => {
+  const { mail, seen } = annsMail(200);
+  mail.writeSecrets();
+  for (; seen.nowMs < 60_000; seen.nowMs += 1_000) {
+    mail.flush(AT_CAT);
+    mail.postFailed(CAT);
+    expect(mail.isWaiting(CAT)).toBe(true);
+  }
+  expect(seen.posts).toHaveLength(5);
+});
+
+test('a writer who lacks a secret gets it once, and one who has them all gets nothing', () => {
+  const { mail, seen } = annsMail(200);
+  const posts = [SECRET, new Uint8Array(32).fill(2), new Uint8Array(32).fill(2)].map((secret) => {
+    mail.answer([BY_BOB, secret]);
+    mail.flush(AT_CAT);
+    return seen.posts.length;
+  });
+  expect(posts).toEqual([0, 1, 1]);
+});
+
+test('sealed letters that release 9ff840f saved still leave', () => {
+  const bytes = Uint8Array.of(1, 2, 3);
+  const { mail, seen } = annsMail(200, new Map([['keeper-mail', [{ atMs: 0, letters: [[BOB, bytes]], at: [] }]]]));
+  mail.flush(AT_CAT);
+  expect(seen.posts).toMatchObject([{ to: BOB, bytes }]);
+});
