@@ -117,7 +117,7 @@ test('a node has the same rtc address after a restart', async () => {
 });
 
 test('without node-datachannel an error names it, and everything else works', async () => {
-  const file = builtFile('src/transport/rtc/native.js');
+  const file = builtFile('src/transport/rtc/node-datachannel-endpoint.js');
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll('"node-datachannel"', '"not-installed"'));
   const place = join(dir, 'without');
   const refused = spawnFixture('transport/rtc/fixtures/listen', [place, 'rtc://127.0.0.1:0']);
