@@ -12,7 +12,7 @@ import type { SavedInvite } from '../pals/invite-table.ts';
 import { parseInvite } from '../pals/invite-link.ts';
 import { credentialsOf } from './keys/credentials.ts';
 import type { GroupWelcome } from './invites/group-registry-agent.ts';
-import { Directory } from './invites/group-registry.ts';
+import { GroupRegistry } from './invites/group-registry.ts';
 import type { DirectoryHost } from './invites/group-registry.ts';
 import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
@@ -102,7 +102,7 @@ const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
 
 export class Groups {
   readonly #port: GroupsPort;
-  readonly directory: Directory = new Directory();
+  readonly directory: GroupRegistry = new GroupRegistry();
   readonly running: RunningGroups;
   readonly #newcomer: GroupJoiner;
   /** The joins in progress, by the hash of the invite's token. */

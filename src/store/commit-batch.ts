@@ -26,7 +26,7 @@ const NO_IDS = new Uint8Array(0);
 /** The allocator for the seen-set records of group commits, which live only until they are written. */
 const slab = new Slab();
 
-export class Batch {
+export class CommitBatch {
   readonly #port: BatchPort;
   readonly #agents = new Map<string, AgentChanges>();
   /** The most recently changed agent, cached because most of a batch belongs to one agent. */

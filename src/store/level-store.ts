@@ -33,15 +33,15 @@ import {
   VALUES_RANGES,
 } from './database/key-layout.ts';
 import type { OpenedDatabase } from './database/open-database.ts';
-import { Batch, notWritten } from './commit-batch.ts';
+import { CommitBatch, notWritten } from './commit-batch.ts';
 import type { Journal } from './journal/journal-interface.ts';
 import type { JournalRecord, JournalVisitor } from './journal/record.ts';
 import { CHECKPOINT_KEY, nameOf, RUMORS_KEY, WriteBehind } from './journal/write-behind.ts';
 import { Compaction } from './seen-log/compaction.ts';
 import type { CompactionState } from './seen-log/compaction.ts';
-import { DiskSpace } from './database/disk-space-reclaimer.ts';
+import { DiskSpaceReclaimer } from './database/disk-space-reclaimer.ts';
 import { SeenLog } from './seen-log/seen-log.ts';
-import { Sequence } from './seen-log/batch-positions.ts';
+import { BatchPositions } from './seen-log/batch-positions.ts';
 import type { Purger } from './purge/purger.ts';
 import { randomHashKey } from './seen/hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';
@@ -71,9 +71,9 @@ export class LevelStore implements Store {
   readonly #numbers: AgentNumbers = new AgentNumbers();
   readonly #states: PreloadedStates = new PreloadedStates(this.#numbers);
   #preloadTimer: ReturnType<typeof setTimeout> | undefined;
-  readonly #sequence: Sequence;
+  readonly #sequence: BatchPositions;
   readonly #ids: SeenLog;
-  readonly #space: DiskSpace;
+  readonly #space: DiskSpaceReclaimer;
   readonly #compaction: Compaction;
   readonly #journal: Journal;
   #writeBehind!: WriteBehind;
@@ -85,8 +85,8 @@ export class LevelStore implements Store {
   readonly #hasRead = new Set<string>();
   /** The position of the journal's first record with rumors. */
   #rumorsFrom = Infinity;
-  #openBatch: Batch;
-  #writing: Batch | undefined;
+  #openBatch: CommitBatch;
+  #writing: CommitBatch | undefined;
   #scheduled: Turn | undefined;
   #closing: Promise<void> | undefined;
   #recovering: Promise<void> | undefined;
@@ -111,8 +111,8 @@ export class LevelStore implements Store {
     this.#isSynced = isSynced;
     this.#sources = new SourceTags(sourcesSecret);
     this.#seen = new SeenSet(limits.maxSeen, randomHashKey(), compactionState?.ids ?? 0);
-    this.#sequence = new Sequence(now);
-    this.#space = new DiskSpace(db, logKey(LOG_START));
+    this.#sequence = new BatchPositions(now);
+    this.#space = new DiskSpaceReclaimer(db, logKey(LOG_START));
     this.#ids = new SeenLog(db, this.#space, () => this.#writeBehind.failed());
     this.#compaction = new Compaction(
       {
@@ -399,8 +399,8 @@ export class LevelStore implements Store {
     await this.#database.release();
   }
 
-  #newBatch(): Batch {
-    return new Batch({
+  #newBatch(): CommitBatch {
+    return new CommitBatch({
       numbers: this.#numbers,
       tagOf: this.#sources.tagOf,
       remembered: (records) => this.#remember(records),
@@ -419,7 +419,7 @@ export class LevelStore implements Store {
     this.#scheduled ??= nextTurn(() => (this.#scheduled = nextTurn(() => this.commit())));
   }
 
-  #wrote(batch: Batch, { operations, ids }: JournalRecord, rumorsAt: readonly number[]): void {
+  #wrote(batch: CommitBatch, { operations, ids }: JournalRecord, rumorsAt: readonly number[]): void {
     this.#writeBehind.add(operations, ids, this.#journal.end);
     batch.settle(undefined, rumorsAt);
   }
@@ -428,7 +428,7 @@ export class LevelStore implements Store {
    * Fails a batch, and also the changes appended since, which may depend on it. The values of `writeMeta` move to the
    * next batch for a retry, but schedule no commit: on a full disk, that would be a busy loop.
    */
-  #failed(batch: Batch, cause: Error): void {
+  #failed(batch: CommitBatch, cause: Error): void {
     const next = this.#openBatch;
     this.#openBatch = this.#newBatch();
     for (const { values } of [batch, next]) for (const [key, value] of values) this.#openBatch.values.set(key, value);

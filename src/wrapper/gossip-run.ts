@@ -27,10 +27,10 @@ import type { Transform } from './effects/map-effects.ts';
 import { isPublication, routeEffects, publication } from './effects/route-effects.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
 import type { Body, ShownData } from './rumor/decode-body.ts';
-import { Intake } from './rumor/rumor-validator.ts';
+import { RumorValidator } from './rumor/rumor-validator.ts';
 import type { ReceivedRumor } from './rumor/rumor-validator.ts';
 import { GOSSIP_RUMOR } from '../marks/rumor-format.ts';
-import { Choices } from './saved/config-choices.ts';
+import { ConfigChoices } from './saved/config-choices.ts';
 import { readHeld } from './saved/held-rumor-format.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
 import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/peeks.ts';
@@ -60,7 +60,7 @@ export class GossipRun {
   readonly #inner: Agent;
   readonly #settings: StaticSettings;
   readonly #core: GossipCore<Body>;
-  readonly #intake: Intake;
+  readonly #intake: RumorValidator;
   readonly #unreadableHeld: readonly string[];
   /**
    * A token that lets {@link receive} skip a second lookup in the seen-set. A rumor that was new on arrival is still
@@ -69,7 +69,7 @@ export class GossipRun {
    */
   #since: object = {};
   #published: RumorId[] = [];
-  readonly #choices: Choices;
+  readonly #choices: ConfigChoices;
   /** The effects that save config choices which the user's other devices made while the app did not run. */
   readonly #followed: readonly Effect[];
   /** The bowl of `onInit`. In that event, `configure` sets defaults and does not count as the user's choice. */
@@ -88,7 +88,7 @@ export class GossipRun {
     const held = readHeld(code.marks, bowl);
     this.#unreadableHeld = held.unreadable;
     const { our, random, limits, trust } = bowl;
-    this.#choices = new Choices(bowl.saved, our);
+    this.#choices = new ConfigChoices(bowl.saved, our);
     const [saved, news] = [bowl.saved.get(CONFIG_KEY), this.#choices.follow(trust?.choicesOf?.(bowl.agent))];
     const persisted = news === undefined ? saved : toSaved({ ...(fromSaved(saved) as object | undefined), ...news });
     this.#followed = news === undefined ? [] : [save(CONFIG_KEY, persisted), this.#choices.save()];
@@ -102,7 +102,7 @@ export class GossipRun {
       quarantined,
       held: held.entries,
     });
-    this.#intake = new Intake(code.marks, this.#core, bowl.agent);
+    this.#intake = new RumorValidator(code.marks, this.#core, bowl.agent);
   }
 
   get config(): GossipConfig {

@@ -11,7 +11,7 @@ import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
 import { assert } from '../errors.ts';
 import { lazily } from '../util/lazy-import.ts';
-import { Preverifier } from './signature-preverifier.ts';
+import { SignaturePreverifier } from './signature-preverifier.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
 
@@ -34,7 +34,7 @@ const x25519 = /* @__PURE__ */ montgomery({
 /** Creates the primitives. Also installs SHA-512 in @noble/ed25519, which that package requires of its user. */
 export function makePrimitives(): Primitives {
   ed25519.hashes.sha512 = sha512;
-  const preverifier = new Preverifier();
+  const preverifier = new SignaturePreverifier();
   return {
     isSame: (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]),
     sha256: (data) => sha256(data),

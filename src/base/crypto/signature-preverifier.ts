@@ -38,7 +38,7 @@ const INVALID_PROBES = [
   '5866666666666666666666666666666666666666666666666666666666666666576431b7988737166aa2584bf90acd495b2dd7f3249d4c1a64bbfcf5bc16ad16',
 ];
 
-export class Preverifier {
+export class SignaturePreverifier {
   /** Imported public keys, by their hex. */
   readonly #keys = new Map<string, Promise<Key>>();
   /** Messages whose signature WebCrypto accepted, by the hex of key and signature. */

@@ -29,7 +29,7 @@ import { MessageFiles } from '../attachments/message-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group.ts';
 import type { Companion, HandlePort } from './handle-port.ts';
-import { Heartbeats } from '../presence/presence-driver.ts';
+import { PresenceDriver } from '../presence/presence-driver.ts';
 import { HistoryView } from '../history/history-view.ts';
 import { History } from '../history/history.ts';
 import { JoinStages } from './join-stages.ts';
@@ -55,7 +55,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly #port: HandlePort;
   readonly #reported: ReportedState;
   readonly #view: HistoryView<T>;
-  readonly #heartbeats: Heartbeats;
+  readonly #heartbeats: PresenceDriver;
   readonly #joining: JoinStages<T>;
   readonly #sending: Sending<T>;
   readonly #closing: Closing;
@@ -127,7 +127,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     const history = new History<T>(port.our, port.name, (event) => this.warn(event));
     const reported = (this.#reported = new ReportedState(port.our));
     const view = (this.#view = new HistoryView(history));
-    const heartbeats = (this.#heartbeats = new Heartbeats(this, port, reported));
+    const heartbeats = (this.#heartbeats = new PresenceDriver(this, port, reported));
     const joining = (this.#joining = new JoinStages(this, reported, view, heartbeats));
     const calls = { move: () => port.moves(this.protocol.successor) };
     const sharing = this.#sharing;

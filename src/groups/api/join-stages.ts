@@ -7,7 +7,7 @@ import type { Observable } from 'rxjs';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Heartbeats } from '../presence/presence-driver.ts';
+import type { PresenceDriver } from '../presence/presence-driver.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import { refusalOf } from './refusal-errors.ts';
 import type { ReportedState } from './reported-state.ts';
@@ -39,14 +39,14 @@ export class JoinStages<T> {
   readonly #group: JoinStagesHost;
   readonly #reported: ReportedState;
   readonly #view: HistoryView<T>;
-  readonly #heartbeats: Pick<Heartbeats, 'beat'>;
+  readonly #heartbeats: Pick<PresenceDriver, 'beat'>;
   #sendingPending: Promise<void> | undefined;
 
   constructor(
     group: JoinStagesHost,
     reported: ReportedState,
     view: HistoryView<T>,
-    heartbeats: Pick<Heartbeats, 'beat'>,
+    heartbeats: Pick<PresenceDriver, 'beat'>,
   ) {
     this.#group = group;
     this.#reported = reported;

@@ -10,7 +10,7 @@ import type { GroupEvent } from '../group.ts';
 import type { Companion } from './handle-port.ts';
 import { updatesForFiles } from '../attachments/file-updates.ts';
 import { PRESENCE_KINDS } from '../presence/presence-driver.ts';
-import type { Heartbeats } from '../presence/presence-driver.ts';
+import type { PresenceDriver } from '../presence/presence-driver.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import type { JoinStages } from './join-stages.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
@@ -42,7 +42,7 @@ export interface UpdateDispatcherPort<T> {
   readonly clock: Clock;
   readonly reported: ReportedState;
   readonly view: HistoryView<T>;
-  readonly heartbeats: Heartbeats;
+  readonly heartbeats: PresenceDriver;
   readonly joining: JoinStages<T>;
   readonly sharing: Pick<SharedReplicas, 'all'>;
   /** `move` upgrades the group to the next protocol version. If it fails, the next start tries again. */

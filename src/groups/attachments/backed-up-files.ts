@@ -16,7 +16,7 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import { APP_VALUES, ERASED_FILES, restore } from '../core/saved-group.ts';
 import { Keyring } from '../keys/group-crypto.ts';
-import { TakenBackFiles } from './file-garbage-collector.ts';
+import { FileGarbageCollector } from './file-garbage-collector.ts';
 
 /** The most bytes of files in a backup, which is encrypted in one piece in RAM, also on a phone (our choice). */
 const MAX_BACKUP_BYTES: number = 64 * 2 ** 20;
@@ -127,7 +127,7 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
     return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
   };
   // Taken-back files are still on disk if the take-back has just arrived, or the group has not run since.
-  const { files } = new TakenBackFiles(index, {
+  const { files } = new FileGarbageCollector(index, {
     our,
     hasFolder: true,
     saved: appValues,

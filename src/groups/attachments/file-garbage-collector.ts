@@ -50,7 +50,7 @@ export interface TakenBackPort {
   save(values: Readonly<Record<string, unknown>>, isErasure?: boolean): void;
 }
 
-export class TakenBackFiles {
+export class FileGarbageCollector {
   readonly #index: FileIndex;
   readonly #port: TakenBackPort;
   /** For each message, the locations where its files are deleted. It is read at the first use. */

@@ -3,14 +3,14 @@
  * another. It copies only files that this device sent: otherwise a member could fetch any file of the user's other
  * groups by its name.
  */
-import type { GroupFiles } from '../files/lazy-group-files.ts';
+import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
 
 export interface ForwardedPort {
-  readonly files: Pick<GroupFiles, 'take'>;
+  readonly files: Pick<LazyGroupFiles, 'take'>;
   /** Whether a message of this device has the file, and is not taken back. */
   isSentHere(file: string): boolean;
   /** The node's other open groups that may have the file, and whether a message there names it. */
-  sources(file: string): readonly { readonly files: Pick<GroupFiles, 'lend'>; readonly isNamed: boolean }[];
+  sources(file: string): readonly { readonly files: Pick<LazyGroupFiles, 'lend'>; readonly isNamed: boolean }[];
   now(): number;
   failed(cause: unknown): void;
 }
@@ -57,7 +57,7 @@ export class ForwardedFiles {
   }
 
   /** @returns whether the source group had the file */
-  async #copyFrom(source: Pick<GroupFiles, 'lend'>, file: string, mayLoad: boolean): Promise<boolean> {
+  async #copyFrom(source: Pick<LazyGroupFiles, 'lend'>, file: string, mayLoad: boolean): Promise<boolean> {
     // If the source group closes or stops downloading, the next request for the file starts anew.
     const blob = await source.lend(file, mayLoad).catch(() => undefined);
     if (blob === undefined) return false;

@@ -6,7 +6,7 @@ import { filter } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { attachmentsIn, bringsFiles } from '../files/attachment.ts';
-import { GroupFiles, folderNameOf } from '../files/lazy-group-files.ts';
+import { LazyGroupFiles, folderNameOf } from '../files/lazy-group-files.ts';
 import type { FilesContext } from '../files/file-types.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
@@ -23,7 +23,7 @@ import type { Entry } from '../messages/message-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { ERASED_FILES } from '../core/saved-group.ts';
-import { TakenBackFiles } from './file-garbage-collector.ts';
+import { FileGarbageCollector } from './file-garbage-collector.ts';
 
 /**
  * The name under which the files register in `companions`, the resources that must finish before a group closes. No
@@ -55,12 +55,12 @@ interface Host {
   warn(event: GroupEvent): void;
 }
 
-export class MessageFiles extends GroupFiles {
+export class MessageFiles extends LazyGroupFiles {
   readonly #index = new FileIndex((id) => this.#group.shell?.savedValue(ERASED_FILES + id));
   /** Created with the first `keepers` update, which comes after the keepers' code has loaded. */
   #keeperFiles: KeeperFiles | undefined;
   readonly #keeperFilesPort: KeeperFilesPort;
-  readonly #takenBack: TakenBackFiles;
+  readonly #takenBack: FileGarbageCollector;
   readonly #forwarded: ForwardedFiles;
   readonly #group: Host;
   readonly #our: PeerId;
@@ -119,7 +119,7 @@ export class MessageFiles extends GroupFiles {
       now: () => clock.now(),
       failed: (cause) => group.warn({ name: 'not-saved', reason: (cause as Error).message }),
     });
-    this.#takenBack = new TakenBackFiles(this.#index, {
+    this.#takenBack = new FileGarbageCollector(this.#index, {
       our,
       hasFolder: dir !== undefined,
       saved: (prefix) => group.saved(prefix),
@@ -209,7 +209,7 @@ export class MessageFiles extends GroupFiles {
     else if (isNew && sender?.muted === false) this.received(data, sender.id);
   }
 
-  #sources(file: string): readonly { readonly files: GroupFiles; readonly isNamed: boolean }[] {
+  #sources(file: string): readonly { readonly files: LazyGroupFiles; readonly isNamed: boolean }[] {
     const others = [...this.#all].filter((files) => files !== this);
     const sources = others.map((files) => ({ files, isNamed: files.#index.usesOf(file).length > 0 }));
     return sources.filter(({ files, isNamed }) => isNamed || files.isOpen);

@@ -20,7 +20,7 @@ export interface BroadcastsPort {
   ephemeral(bytes: Uint8Array, from: PeerId | undefined): boolean;
 }
 
-export class Broadcasts {
+export class BroadcastReceiver {
   readonly #port: BroadcastsPort;
   /**
    * True once a broadcast came with an unknown group key or author. The core resets the flag when it asks the

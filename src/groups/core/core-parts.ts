@@ -1,39 +1,39 @@
 /**
  * Builds the parts of a group's core from its saved values, and connects them. `Neighbours`, `LocalAuthor` and
- * `SharedData` get this object as their port, and each declares the subset that it uses.
+ * `AppReplicas` get this object as their port, and each declares the subset that it uses.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { APP_HOLES } from '../messages/app-entry-manager.ts';
 import { LocalAuthor } from './local-author.ts';
-import { Broadcasts } from './broadcast-receiver.ts';
+import { BroadcastReceiver } from './broadcast-receiver.ts';
 import { contextsOf } from '../keys/credentials.ts';
 import type { GroupCredentials, SignedKind } from '../keys/credentials.ts';
 import { CurrentEvent } from './current-event.ts';
-import { FORK, Forks } from '../messages/fork-repair.ts';
-import { GroupKeepers } from '../keepers/client/keeper-selection.ts';
-import { GroupMap, MAP } from '../sync/shared-map-wiring.ts';
+import { FORK, ForkRepair } from '../messages/fork-repair.ts';
+import { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import { SharedMapWiring, MAP } from '../sync/shared-map-wiring.ts';
 import type { GroupMapPort } from '../sync/shared-map-wiring.ts';
-import { GroupMembers } from '../membership/membership-writer.ts';
+import { MembershipWriter } from '../membership/membership-writer.ts';
 import { MessageStore } from '../messages/message-store.ts';
 import type { Retention } from '../messages/message-store.ts';
 import { MessageLog } from '../messages/message-log.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
-import { Neighbours } from '../sync/neighbour-sync.ts';
+import { NeighbourSync } from '../sync/neighbour-sync.ts';
 import { EphemeralMessages } from '../presence/ephemeral-messages.ts';
 import type { EphemeralMessagesPort } from '../presence/ephemeral-messages.ts';
 import type { EventOutcome } from './event-outcome.ts';
 import type { SavedValues } from './saved-group.ts';
-import type { Packets } from '../sync/packet-batcher.ts';
+import type { PacketBatcher } from '../sync/packet-batcher.ts';
 import { originalProtocolOf, protocolOf } from '../protocol-versions.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { logReplica, membershipReplicas, secretsReplica } from '../sync/built-in-replicas.ts';
 import { TOMBSTONES } from '../messages/tombstones.ts';
 import { LAST_EPHEMERAL, NEXT_NUMBER, restore } from './saved-group.ts';
 import { hasValidSignature, Keyring, signed } from '../keys/group-crypto.ts';
-import { SharedData } from '../sync/app-replicas.ts';
+import { AppReplicas } from '../sync/app-replicas.ts';
 import type { Replica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { ANNOUNCED_KEEPERS, AnnouncedKeepers } from '../keepers/client/announced-keepers.ts';
 
@@ -79,19 +79,19 @@ export class CoreParts {
   readonly log: MessageLog;
   readonly ring: Keyring;
   readonly kept: MessageStore;
-  readonly shared: SharedData = new SharedData(this);
-  readonly neighbours: Neighbours;
+  readonly shared: AppReplicas = new AppReplicas(this);
+  readonly neighbours: NeighbourSync;
   readonly sync: AntiEntropy;
-  readonly packets: Packets;
-  readonly keepers: GroupKeepers;
+  readonly packets: PacketBatcher;
+  readonly keepers: KeeperSelection;
   /** The message log as a replica. A device that is too full for messages registers it with no neighbour or keeper. */
   readonly messages: Replica;
-  readonly forks: Forks;
-  readonly broadcasts: Broadcasts;
-  readonly map: GroupMap;
+  readonly forks: ForkRepair;
+  readonly broadcasts: BroadcastReceiver;
+  readonly map: SharedMapWiring;
   readonly author: LocalAuthor;
   readonly ephemeral: EphemeralMessages;
-  readonly membership: GroupMembers;
+  readonly membership: MembershipWriter;
   readonly #signer: (kind: SignedKind) => Signer;
 
   constructor(
@@ -125,7 +125,7 @@ export class CoreParts {
     const stored = { ...limits, saved, contexts, tombstonesChanged: () => sync.changed([TOMBSTONES]), erased };
     const kept = (this.kept = new MessageStore(our, log, members, protocol, retention, outcome, stored));
     const ring = (this.ring = new Keyring(credentials.secret, version));
-    this.neighbours = new Neighbours(this);
+    this.neighbours = new NeighbourSync(this);
     const sync: AntiEntropy = (this.sync = this.neighbours.sync);
     this.packets = this.neighbours.packets;
     const common: Common = { our, saved, members, log, ring, sync, outcome, now: () => event.nowMs };
@@ -133,7 +133,7 @@ export class CoreParts {
       protocol.hasMap && credentials.purpose === undefined ? this.map : undefined,
     );
     const isErasing = protocol.eraser !== undefined;
-    this.keepers = new GroupKeepers({
+    this.keepers = new KeeperSelection({
       ...common,
       announced: told,
       isErasing,
@@ -149,7 +149,7 @@ export class CoreParts {
     });
     this.forks = this.#makeForks(common, read);
     const ephemeral = (bytes: Uint8Array, from?: PeerId): boolean => this.ephemeral.receive(bytes, event.nowMs, from);
-    this.broadcasts = new Broadcasts({
+    this.broadcasts = new BroadcastReceiver({
       contexts,
       ephemeralContexts: this.#signer('ephemeral').contexts,
       read,
@@ -194,8 +194,8 @@ export class CoreParts {
     }
   }
 
-  #makeForks(common: Common, read: (list: readonly Uint8Array[]) => readonly Entry[]): Forks {
-    return new Forks({
+  #makeForks(common: Common, read: (list: readonly Uint8Array[]) => readonly Entry[]): ForkRepair {
+    return new ForkRepair({
       ...common,
       codec: this.protocol.messages,
       read: (list) => (this.membership.isIn ? read(list).filter((entry) => this.kept.accepts(entry)) : []),
@@ -209,7 +209,7 @@ export class CoreParts {
     });
   }
 
-  #makeMap(common: Common, credentials: GroupCredentials, saved: readonly Uint8Array[]): GroupMap {
+  #makeMap(common: Common, credentials: GroupCredentials, saved: readonly Uint8Array[]): SharedMapWiring {
     const port: GroupMapPort = {
       ...common,
       ...this.#signer('map'),
@@ -225,7 +225,7 @@ export class CoreParts {
         if (keys.some((key) => key.startsWith(ANNOUNCED_KEEPERS))) this.keepers.reviewSoon('told');
       },
     };
-    return new GroupMap(port, saved);
+    return new SharedMapWiring(port, saved);
   }
 
   #makeEphemeral(common: Common): EphemeralMessages {
@@ -242,8 +242,8 @@ export class CoreParts {
     return new EphemeralMessages(port, this.saved.get(LAST_EPHEMERAL) as number | undefined, this.event.nowMs);
   }
 
-  #makeMembership(common: Common, profile: OwnProfile, newSecret: () => Uint8Array): GroupMembers {
-    return new GroupMembers({
+  #makeMembership(common: Common, profile: OwnProfile, newSecret: () => Uint8Array): MembershipWriter {
+    return new MembershipWriter({
       ...common,
       ...this.#signer('statement'),
       profile,

@@ -5,24 +5,24 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { APP_HOLES } from '../messages/app-entry-manager.ts';
-import type { AppEntries } from '../messages/app-entry-manager.ts';
-import type { Broadcasts } from './broadcast-receiver.ts';
+import type { AppEntryManager } from '../messages/app-entry-manager.ts';
+import type { BroadcastReceiver } from './broadcast-receiver.ts';
 import { CoreParts } from './core-parts.ts';
-import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
-import type { GroupMap } from '../sync/shared-map-wiring.ts';
-import type { GroupMembers } from '../membership/membership-writer.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import type { SharedMapWiring } from '../sync/shared-map-wiring.ts';
+import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { directReceipt } from '../messages/receipt-messages.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/upgrade-notice.ts';
-import type { Neighbours } from '../sync/neighbour-sync.ts';
+import type { NeighbourSync } from '../sync/neighbour-sync.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
 import type { HeartbeatPlan } from '../presence/failure-detector.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import type { CoreRoles } from '../roles/role-enforcement.ts';
+import type { RoleEnforcement } from '../roles/role-enforcement.ts';
 import { APP_VALUES } from './saved-group.ts';
 import { SHARED } from '../sync/app-replicas.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
@@ -42,14 +42,14 @@ export class GroupCore {
   readonly protocol: GroupProtocol;
   /** The membership log, for queries. Change it through {@link membership}. */
   readonly members: MembershipLog;
-  readonly membership: GroupMembers;
-  readonly keepers: GroupKeepers;
+  readonly membership: MembershipWriter;
+  readonly keepers: KeeperSelection;
   readonly log: Pick<MessageLog, 'get' | 'floor' | 'lineOf'>;
-  readonly map: GroupMap;
-  readonly apps: AppEntries;
-  readonly broadcasts: Broadcasts;
+  readonly map: SharedMapWiring;
+  readonly apps: AppEntryManager;
+  readonly broadcasts: BroadcastReceiver;
   /** `undefined` if the group's protocol version has no roles. */
-  readonly roles: CoreRoles | undefined;
+  readonly roles: RoleEnforcement | undefined;
   readonly #parts: CoreParts;
   #polledAtMs = 0;
 
@@ -63,7 +63,7 @@ export class GroupCore {
     this.map = parts.map;
     this.apps = parts.kept.apps;
     this.broadcasts = parts.broadcasts;
-    this.roles = parts.protocol.roles && new parts.protocol.roles.CoreRoles(parts);
+    this.roles = parts.protocol.roles && new parts.protocol.roles.RoleEnforcement(parts);
   }
 
   /** Runs one event. Call every method that changes something from within `run`. */
@@ -141,7 +141,7 @@ export class GroupCore {
     return this.#parts.neighbours.state.isCaughtUp;
   }
 
-  get goodbye(): Neighbours['goodbye'] {
+  get goodbye(): NeighbourSync['goodbye'] {
     return this.#parts.neighbours.goodbye;
   }
 

@@ -8,7 +8,7 @@ import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { GroupFiles } from '../files/lazy-group-files.ts';
+import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
 import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
 import type { MemberStores } from '../keepers/server/member-stores.ts';
 import type { NodeLimits } from '../../base/limits.ts';
@@ -16,7 +16,7 @@ import { dataIn, encodePayload, viewBytes } from '../../marks/payload.ts';
 import type { ValueChange } from '../../store/store.ts';
 import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime/broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
-import type { AppEntries } from '../messages/app-entry-manager.ts';
+import type { AppEntryManager } from '../messages/app-entry-manager.ts';
 import { BatchedCommands } from './batched-commands.ts';
 import type { CommitCallback } from './batched-commands.ts';
 import { isBelow, topicOf, versionOf } from '../keys/credentials.ts';
@@ -104,7 +104,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   /** The shell of the previous protocol version's topic. It runs as long as a member may be reachable only there. */
   earlier: GroupShell | undefined;
   /** The group's files, which serve the chunk requests of members. */
-  files: Pick<GroupFiles, 'asked'> | undefined;
+  files: Pick<LazyGroupFiles, 'asked'> | undefined;
   readonly #port: GroupShellPort;
   readonly #credentials: GroupCredentials;
   readonly #profile: OwnProfile;
@@ -288,7 +288,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /** The log entries of the apps that run in the group. They may be ahead of the disk, as {@link members} may. */
-  get apps(): AppEntries {
+  get apps(): AppEntryManager {
     return this.#core.apps;
   }
 

@@ -5,8 +5,8 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { CurrentEvent } from './current-event.ts';
-import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
-import type { GroupMembers } from '../membership/membership-writer.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { sendReceipts } from '../messages/receipt-messages.ts';
 import type { ReceiptsPort } from '../messages/receipt-messages.ts';
 import type { MessageStore } from '../messages/message-store.ts';
@@ -14,12 +14,12 @@ import type { Entry, MessageLog, MessageFields } from '../messages/message-log.t
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import type { EphemeralMessages } from '../presence/ephemeral-messages.ts';
 import { OwnSequence } from '../messages/own-sequence.ts';
-import type { Packets } from '../sync/packet-batcher.ts';
+import type { PacketBatcher } from '../sync/packet-batcher.ts';
 import type { HeartbeatPlan } from '../presence/failure-detector.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { NEXT_NUMBER } from './saved-group.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
-import type { SharedData } from '../sync/app-replicas.ts';
+import type { AppReplicas } from '../sync/app-replicas.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 
 export interface LocalAuthorPort {
@@ -33,11 +33,11 @@ export interface LocalAuthorPort {
   readonly ring: Pick<Keyring, 'seal'>;
   readonly kept: Pick<MessageStore, 'take' | 'apps'>;
   readonly sync: Pick<AntiEntropy, 'changed' | 'versionOf'>;
-  readonly packets: Pick<Packets, 'add'>;
-  readonly keepers: Pick<GroupKeepers, 'isAsking' | 'run' | 'askForSecrets'>;
-  readonly membership: Pick<GroupMembers, 'isIn' | 'rotateIfStale'>;
+  readonly packets: Pick<PacketBatcher, 'add'>;
+  readonly keepers: Pick<KeeperSelection, 'isAsking' | 'run' | 'askForSecrets'>;
+  readonly membership: Pick<MembershipWriter, 'isIn' | 'rotateIfStale'>;
   readonly ephemeral: Pick<EphemeralMessages, 'send' | 'sendHeartbeat'>;
-  readonly shared: Pick<SharedData, 'sentEphemeral'>;
+  readonly shared: Pick<AppReplicas, 'sentEphemeral'>;
   readonly sign: (body: unknown) => Uint8Array;
 }
 

@@ -21,7 +21,7 @@ import type { MeCommand } from './me-agent.ts';
 import type { Device } from './me-types.ts';
 import { MyDevices } from './my-devices.ts';
 import type { MyDevicesPort } from './my-devices.ts';
-import { MyTrust } from './trust-settings-sync.ts';
+import { TrustSettingsSync } from './trust-settings-sync.ts';
 
 const loadBackups = /* @__PURE__ */ lazily(() => import('./backup/backup.ts'));
 
@@ -43,7 +43,7 @@ export interface DeviceList {
 }
 
 export class DeviceLinking {
-  readonly trust: MyTrust;
+  readonly trust: TrustSettingsSync;
   myDevices: MyDevices | undefined;
   linkServer: DeviceLinkServer | undefined;
   /** When this device last made a backup, in ms since 1970. */
@@ -55,7 +55,7 @@ export class DeviceLinking {
 
   constructor(port: LinkingPort, app: RunningAgent, list: DeviceList) {
     [this.#port, this.#app, this.#list] = [port, app, list];
-    this.trust = new MyTrust({
+    this.trust = new TrustSettingsSync({
       ...port,
       store: port.device().store,
       saved: () => app.peek('/') as ReadonlyMap<string, unknown>,

@@ -4,7 +4,7 @@
  * its access.
  */
 import { idOfGroup } from '../keys/credentials.ts';
-import type { Directory } from '../invites/group-registry.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { RunningGroups } from '../lifecycle/running-groups.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -20,7 +20,7 @@ export interface DeviceLoss {
 
 interface LossPort {
   readonly our: PeerId;
-  readonly directory: Directory;
+  readonly directory: GroupRegistry;
   readonly running: RunningGroups;
 }
 

@@ -11,7 +11,7 @@ import { after } from '../api/timer-observable.ts';
 import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/credentials.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { Directory } from '../invites/group-registry.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
 import { GroupHandle } from '../api/group-handle.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
 import { runGroup } from '../core/group-shell.ts';
@@ -32,7 +32,7 @@ import { returnedStatements, signedDeviceList } from './signed-device-lists.ts';
 
 export interface MyDevicesPort extends RunningPort, MyFriendsPort {
   readonly deviceName: string;
-  readonly directory: Directory;
+  readonly directory: GroupRegistry;
   readonly running: RunningGroups;
   /** The user's name as of the last reconciliation with the device map. */
   readonly agreedName: () => string | undefined;

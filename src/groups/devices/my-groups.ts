@@ -8,7 +8,7 @@ import type { HearsayError } from '../../base/errors.ts';
 import { after } from '../api/timer-observable.ts';
 import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { Directory } from '../invites/group-registry.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
 import { DEFAULT_RETENTION } from '../api/group-options.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -27,7 +27,7 @@ export interface MyGroupsPort {
   readonly our: PeerId;
   readonly name: string;
   readonly clock: Clock;
-  readonly directory: Directory;
+  readonly directory: GroupRegistry;
   readonly running: RunningGroups;
 }
 

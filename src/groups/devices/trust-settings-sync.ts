@@ -53,7 +53,7 @@ const UNSHARED: AgentEvent = {
   reason: 'your other devices lack a block or a change of the config, because it could not be written',
 };
 
-export class MyTrust {
+export class TrustSettingsSync {
   readonly #port: MyTrustPort;
   /** Apps whose saved config may have changed since it was last copied into the replicated registers. */
   readonly #stale: Set<string>;

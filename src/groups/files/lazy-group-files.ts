@@ -59,7 +59,7 @@ export function folderNameOf(group: string): string {
   return primitives().sha256Hex(new TextEncoder().encode(group)).slice(0, 32);
 }
 
-export class GroupFiles {
+export class LazyGroupFiles {
   readonly #port: GroupFilesPort;
   #limits: FilesLimits = {};
   #files: Promise<Files> | undefined;

@@ -10,14 +10,14 @@ import { copyData, encodePayload } from '../../marks/payload.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import type { Validated } from '../../marks/schema-validation.ts';
 import { ChangeIndex, isFinal } from '../messages/change-index.ts';
-import { appliesTo, Copies, forkOrigin } from '../messages/duplicate-messages.ts';
+import { appliesTo, DuplicateMessages, forkOrigin } from '../messages/duplicate-messages.ts';
 import type { GroupEvent, Message } from '../group.ts';
 import { idOf } from '../messages/message-log.ts';
 import type { MessageChange, Entry } from '../messages/message-log.ts';
 import { isUpgradeNotice } from '../lifecycle/upgrade-notice.ts';
 import type { KnownPerson } from '../core/group-update-types.ts';
 import { OlderMessages } from './older-messages.ts';
-import { Senders } from './sender-resolver.ts';
+import { SenderResolver } from './sender-resolver.ts';
 import { CausalOrder, timeOfTie } from '../messages/causal-order.ts';
 import { Receipts } from '../messages/receipts.ts';
 import type { ReceiptNumbers } from '../messages/receipts.ts';
@@ -58,7 +58,7 @@ interface Stored<T> {
 export { idOf };
 
 export class History<T> {
-  readonly #senders: Senders;
+  readonly #senders: SenderResolver;
   readonly #report: (event: GroupEvent) => void;
   readonly #stored = new Map<string, Stored<T>>();
   /** The ids of messages that were emitted before the group's upgrade, and must not be emitted again. */
@@ -72,7 +72,9 @@ export class History<T> {
   #shown: readonly Message<T>[] | undefined;
   readonly #changes = new ChangeIndex();
   #receipts = new Receipts(undefined);
-  readonly #copies = new Copies((one, other) => this.#senders.personOf(one) === this.#senders.personOf(other));
+  readonly #copies = new DuplicateMessages(
+    (one, other) => this.#senders.personOf(one) === this.#senders.personOf(other),
+  );
   /** The highest sequence number that has arrived from each author, whether the app sees that entry or not. */
   readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
   /** The user's messages that wait to be copied into this group's log, in order. See {@link PendingMessage}. */
@@ -88,7 +90,7 @@ export class History<T> {
 
   /** @param name the display name of this device's user */
   constructor(our: PeerId, name: string, report: (event: GroupEvent) => void) {
-    this.#senders = new Senders(our, name);
+    this.#senders = new SenderResolver(our, name);
     this.#report = report;
   }
 

@@ -6,7 +6,7 @@ import type { Entry } from '../messages/message-log.ts';
 
 type Sender = Message['from'];
 
-export class Senders {
+export class SenderResolver {
   /** This device's user, for messages written before this device was admitted. Its `id` is that of this device. */
   readonly self: Sender;
   #people: ReadonlyMap<PeerId, KnownPerson> = new Map();

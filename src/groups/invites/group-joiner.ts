@@ -3,7 +3,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { isName } from '../../marks/name-validation.ts';
 import { credentialsOf, idOfGroup, versionOf } from '../keys/credentials.ts';
 import type { GroupWelcome } from './group-registry-agent.ts';
-import type { Directory } from './group-registry.ts';
+import type { GroupRegistry } from './group-registry.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { JoinRoute } from './inviter-client.ts';
 import type { AnyHandle } from '../lifecycle/open-groups.ts';
@@ -16,12 +16,12 @@ const GOODBYE_WAIT_MS = 20_000;
 
 export class GroupJoiner {
   readonly #port: RunningPort;
-  readonly #directory: Directory;
+  readonly #directory: GroupRegistry;
   readonly #running: RunningGroups;
   /** Serialises joins, so that no two groups get the same local name. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(port: RunningPort, directory: Directory, running: RunningGroups) {
+  constructor(port: RunningPort, directory: GroupRegistry, running: RunningGroups) {
     this.#port = port;
     this.#directory = directory;
     this.#running = running;

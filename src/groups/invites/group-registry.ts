@@ -32,7 +32,7 @@ export interface DirectoryHost {
   run(name: string, agent: Agent): Promise<RunningAgent>;
 }
 
-export class Directory {
+export class GroupRegistry {
   #app!: RunningAgent;
   #schema!: DirectoryHost['schema'];
   /**

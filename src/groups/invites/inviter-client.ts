@@ -21,7 +21,7 @@ import { after } from '../api/timer-observable.ts';
 import { isSpoken } from '../keys/credentials.ts';
 import { groupPath, welcomePath } from './group-registry-agent.ts';
 import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './group-registry-agent.ts';
-import type { Directory } from './group-registry.ts';
+import type { GroupRegistry } from './group-registry.ts';
 import { SECRET_BYTES } from '../keys/group-crypto.ts';
 
 export interface InviterPort {
@@ -71,10 +71,10 @@ export class InviterClient implements JoinRoute {
   readonly #invite: Invite;
   readonly #token: string;
   readonly #port: InviterPort;
-  readonly #directory: Directory;
+  readonly #directory: GroupRegistry;
 
   /** @param invite the parsed link */
-  constructor(link: string, invite: Invite, port: InviterPort, directory: Directory) {
+  constructor(link: string, invite: Invite, port: InviterPort, directory: GroupRegistry) {
     this.#link = link;
     this.#invite = invite;
     const { token } = this.#invite;

@@ -95,7 +95,7 @@ const HEAD_BYTES = 3;
  */
 const MAX_REMOVALS_BYTES = 12_000;
 
-export class KeyDistribution {
+export class MailboxKeyDistribution {
   readonly #port: KeyDistributionPort;
   #outbox: readonly OutboxEntry[];
   #lastAnswerMs: number;

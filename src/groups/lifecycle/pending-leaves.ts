@@ -9,7 +9,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { after } from '../api/timer-observable.ts';
 import { idOfGroup } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { Directory } from '../invites/group-registry.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { goodbyeDelivered$, stayOut } from './goodbye-delivery.ts';
 import { TICK_MS } from '../presence/failure-detector.ts';
@@ -17,7 +17,7 @@ import { TICK_MS } from '../presence/failure-detector.ts';
 export interface PendingLeavesPort {
   readonly our: PeerId;
   readonly clock: Clock;
-  readonly directory: Directory;
+  readonly directory: GroupRegistry;
   run(group: SavedGroup): Promise<GroupShell>;
 }
 

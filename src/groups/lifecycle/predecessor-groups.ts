@@ -5,18 +5,18 @@
 import { copyGroup } from './copy-group.ts';
 import { topicOf } from '../keys/credentials.ts';
 import type { Predecessor } from '../invites/group-registry-agent.ts';
-import type { Directory } from '../invites/group-registry.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { bridgeToSuccessor } from './upgrade-bridge.ts';
 import type { AnyHandle } from './open-groups.ts';
 
-export class Predecessors {
+export class PredecessorGroups {
   readonly #name: string;
-  readonly #directory: Directory;
+  readonly #directory: GroupRegistry;
   readonly #runGroup: (group: Predecessor) => Promise<GroupShell>;
 
   /** @param name the local name of the successor */
-  constructor(name: string, directory: Directory, runGroup: (group: Predecessor) => Promise<GroupShell>) {
+  constructor(name: string, directory: GroupRegistry, runGroup: (group: Predecessor) => Promise<GroupShell>) {
     [this.#name, this.#directory, this.#runGroup] = [name, directory, runGroup];
   }
 

@@ -13,7 +13,7 @@ import type { Invites } from '../../pals/invites.ts';
 import { isBelow, NEWEST_PROTOCOL, successorOf, topicOf } from '../keys/credentials.ts';
 import { withPreviousVersions } from '../invites/group-registry-agent.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { Directory } from '../invites/group-registry.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { PendingLeaves } from './pending-leaves.ts';
 import type { Person } from '../group.ts';
 import type { RunningAgent } from '../invites/running-agent.ts';
@@ -63,7 +63,7 @@ type MakeLink = (handle: AnyHandle, options: LinkOptions) => Promise<string>;
 
 export class RunningGroups {
   readonly #port: RunningPort;
-  readonly #directory: Directory;
+  readonly #directory: GroupRegistry;
   readonly #makeLink: MakeLink;
   readonly #open = new OpenGroups();
   /**
@@ -88,7 +88,7 @@ export class RunningGroups {
   readonly accepted$: Subject<AnyHandle> = new Subject<AnyHandle>();
 
   /** @param makeLink makes a link that any member can honour */
-  constructor(port: RunningPort, directory: Directory, makeLink: MakeLink) {
+  constructor(port: RunningPort, directory: GroupRegistry, makeLink: MakeLink) {
     this.#makeLink = makeLink;
     this.#port = port;
     this.#directory = directory;
@@ -339,7 +339,7 @@ export class RunningGroups {
     if (group.isRestored === true) await this.#restored(handle, app);
     if (before === undefined) await handle.followShell(app);
     else
-      await new ending!.Predecessors(name, this.#directory, (one) => runGroup(this.#port, one, keep)).replace(
+      await new ending!.PredecessorGroups(name, this.#directory, (one) => runGroup(this.#port, one, keep)).replace(
         handle,
         before,
         app,

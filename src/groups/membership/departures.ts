@@ -15,7 +15,7 @@ import type { HandlePort } from '../api/handle-port.ts';
 import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
 import type { PastMembership } from './membership-log.ts';
 import { refusalOf } from '../api/refusal-errors.ts';
-import { RoleChanges } from '../roles/role-change-signer.ts';
+import { RoleChangeSigner } from '../roles/role-change-signer.ts';
 
 /** The methods and fields of a group's handle that removing people and leaving need. */
 export interface DeparturesHost {
@@ -148,7 +148,7 @@ export class Departures {
     };
     const expectAllowed = ({ membership, roles }: GroupCore): void => {
       membership.expectRemovable(devicesNow());
-      if (successor) new RoleChanges(roles!).expectSuccessor(successor);
+      if (successor) new RoleChangeSigner(roles!).expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
     // Check the rights before `port.leaves` records the leave, or a refused call would hide the group on the user's
@@ -162,7 +162,7 @@ export class Departures {
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => {
-      if (successor) new RoleChanges(core.roles!).setRole(successor, 'owner');
+      if (successor) new RoleChangeSigner(core.roles!).setRole(successor, 'owner');
       if (core.membership.isIn) core.remove(devicesNow());
     });
     const { members } = group.shell!;

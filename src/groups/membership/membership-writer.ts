@@ -4,7 +4,7 @@
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { GroupEvent } from '../group.ts';
 import { boxPublicKeyOf, openBox } from '../keys/sealed-box.ts';
 import type { Entry } from '../messages/message-log.ts';
@@ -25,7 +25,7 @@ export interface GroupMembersPort {
   readonly members: MembershipLog;
   readonly ring: Keyring;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
-  readonly keepers: GroupKeepers;
+  readonly keepers: KeeperSelection;
   now(): number;
   /** Collects the effects of the current event. */
   outcome(): EventOutcome;
@@ -40,11 +40,11 @@ export interface GroupMembersPort {
    * @returns the messages that stopped counting
    */
   changed(inside: readonly PeerId[]): readonly Entry[];
-  /** Called after {@link GroupMembers.introduce} has signed something, such as a profile. */
+  /** Called after {@link MembershipWriter.introduce} has signed something, such as a profile. */
   introduced(): void;
 }
 
-export class GroupMembers {
+export class MembershipWriter {
   readonly #port: GroupMembersPort;
   readonly #members: MembershipLog;
   readonly #rotation: RotationSchedule;

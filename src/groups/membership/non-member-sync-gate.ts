@@ -15,8 +15,8 @@ import type { SyncMessage } from '../sync/anti-entropy.ts';
 /** The replica that holds the membership log. It is the only one that non-members can exchange. */
 export const MEMBERSHIP_REPLICA = 'roll';
 /**
- * The grace period in which a device that has left may still deliver its last messages, in calls of `NonMembers.tick`
- * (our choice: 5 to 10 s).
+ * The grace period in which a device that has left may still deliver its last messages, in calls of
+ * `NonMemberSyncGate.tick` (our choice: 5 to 10 s).
  */
 const LEAVE_GRACE_TICKS = 2;
 /**
@@ -39,7 +39,7 @@ export interface NonMembersPort {
   forget(peer: PeerId): void;
 }
 
-export class NonMembers {
+export class NonMemberSyncGate {
   readonly #port: NonMembersPort;
   readonly #members: MembershipLog;
   readonly #waiting = new Map<PeerId, readonly SyncMessage[]>();

@@ -50,7 +50,7 @@ export interface AppEntriesPort {
 /** A requested range of one author's app entries, by sequence number: `after` is excluded, and `upTo` included. */
 type Span = readonly [author: PeerId, after: number, upTo: number];
 
-export class AppEntries {
+export class AppEntryManager {
   readonly log: AppLog<Entry>;
   /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;

@@ -25,7 +25,7 @@ export function partsOfOrigin(origin: string): readonly [id: string, hash?: stri
   return origin.split(SEPARATOR, 2) as [string, string?];
 }
 
-export class Copies {
+export class DuplicateMessages {
   /**
    * The copies of each original message, by their `origin`. A dropped copy stays listed while another is stored, so
    * that a hidden duplicate does not appear in its place.

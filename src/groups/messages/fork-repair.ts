@@ -45,7 +45,7 @@ export interface ForksPort {
   ask(): void;
 }
 
-export class Forks implements AskedReplica {
+export class ForkRepair implements AskedReplica {
   readonly #port: ForksPort;
   /**
    * The highest sequence number at which a member is known to have another message of this device than the one here.

@@ -4,7 +4,7 @@
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { AppEntries } from './app-entry-manager.ts';
+import { AppEntryManager } from './app-entry-manager.ts';
 import { isOfApp } from './app-log.ts';
 import { Blocks } from './storage-blocks.ts';
 import type { Eraser } from './erasure/eraser.ts';
@@ -62,7 +62,7 @@ export class MessageStore {
   #retention: Retention;
   readonly blocks: Blocks;
   readonly tombstones: Tombstones;
-  readonly apps: AppEntries;
+  readonly apps: AppEntryManager;
   /** The quota for entries of readers, which the app never sees. It is set only in a group with roles. */
   voids: VoidQuota | undefined;
   /** The entries of the current event that have yet to be reported to the handle. */
@@ -87,7 +87,7 @@ export class MessageStore {
       save: (key, value) => this.#save(key, value),
       joined: (author, index) => this.apps.joined(author, index),
     });
-    this.apps = new AppEntries({
+    this.apps = new AppEntryManager({
       our,
       log,
       saved,

@@ -64,7 +64,7 @@ interface LastHeartbeat {
   askedMs: number | undefined;
 }
 
-export class Presence {
+export class FailureDetector {
   readonly #our: PeerId;
   /** The last heartbeat of each other device. */
   readonly #heartbeats = new Map<PeerId, LastHeartbeat>();

@@ -3,12 +3,12 @@ import { BehaviorSubject } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
 import type { Person } from '../group.ts';
 import type { KnownPerson } from '../core/group-update-types.ts';
-import type { Presence } from './failure-detector.ts';
+import type { FailureDetector } from './failure-detector.ts';
 
 export interface PresenceSnapshot {
   readonly our: PeerId;
   readonly nowMs: number;
-  readonly presence: Presence;
+  readonly presence: FailureDetector;
   /** This device counts as online if it has a neighbour. */
   readonly hasNeighbours: boolean;
 }

@@ -11,7 +11,7 @@ import type { PresenceSnapshot } from './people-list.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { HandlePort } from '../api/handle-port.ts';
 import { OwnStatus } from './own-status.ts';
-import { ANSWER_MS, isArrival, Presence } from './failure-detector.ts';
+import { ANSWER_MS, isArrival, FailureDetector } from './failure-detector.ts';
 import type { ReportedState } from '../api/reported-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
@@ -29,9 +29,9 @@ export interface HeartbeatsHost {
   after(delayMs: number): Observable<void>;
 }
 
-export class Heartbeats {
+export class PresenceDriver {
   readonly peopleList: PeopleList = new PeopleList();
-  readonly presence: Presence;
+  readonly presence: FailureDetector;
   readonly status: OwnStatus;
   readonly #group: HeartbeatsHost;
   readonly #port: Pick<HandlePort, 'our' | 'clock'>;
@@ -41,7 +41,7 @@ export class Heartbeats {
     this.#group = group;
     this.#port = port;
     this.#reported = reported;
-    this.presence = new Presence(port.our);
+    this.presence = new FailureDetector(port.our);
     this.status = new OwnStatus({
       clock: port.clock,
       send: (isLate) => (isLate && group.isClosed ? undefined : this.#send(false)),

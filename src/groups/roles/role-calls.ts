@@ -4,13 +4,13 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Group, GroupEvent, Inviters } from '../group.ts';
-import type { CoreRoles } from './role-enforcement.ts';
-import { RoleChanges } from './role-change-signer.ts';
+import type { RoleEnforcement } from './role-enforcement.ts';
+import { RoleChangeSigner } from './role-change-signer.ts';
 
 /** The methods and fields of a group's handle that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
   departures(): Promise<{ unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> }>;
-  command(run: (core: { readonly roles: CoreRoles | undefined }) => void): Promise<void>;
+  command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
   warn(event: GroupEvent): void;
 }
 
@@ -85,7 +85,7 @@ export class RoleCalls {
     });
   }
 
-  #command(run: (roles: RoleChanges) => unknown): Promise<void> {
-    return this.#group.command((core) => void run(new RoleChanges(core.roles!)));
+  #command(run: (roles: RoleChangeSigner) => unknown): Promise<void> {
+    return this.#group.command((core) => void run(new RoleChangeSigner(core.roles!)));
   }
 }

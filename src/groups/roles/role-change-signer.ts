@@ -9,7 +9,7 @@ import type { KnownPerson } from '../core/group-update-types.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
 import type { Refusals } from '../api/refusal-errors.ts';
 import { RoleStatements } from '../membership/v3/role-statements.ts';
-import type { CoreRoles } from './role-enforcement.ts';
+import type { RoleEnforcement } from './role-enforcement.ts';
 import { openProposalsOf } from './proposals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
@@ -40,12 +40,12 @@ export const CHANGE_REFUSALS: Refusals = {
   ],
 };
 
-export class RoleChanges {
-  readonly #core: CoreRoles;
+export class RoleChangeSigner {
+  readonly #core: RoleEnforcement;
   readonly #roles: Roles;
   readonly #statements: RoleStatements;
 
-  constructor(core: CoreRoles) {
+  constructor(core: RoleEnforcement) {
     this.#core = core;
     this.#roles = core.port.members.roles!;
     this.#statements = new RoleStatements(core.port.members);

@@ -8,7 +8,7 @@ import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
-import { VoidFilter } from './void-entry-filter.ts';
+import { VoidEntryFilter } from './void-entry-filter.ts';
 import { VoidQuota } from './void-quota.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
@@ -27,8 +27,8 @@ export interface CoreRolesPort {
   readonly author: { readonly numbers: { next(order: number): { readonly number: number } } };
 }
 
-export class CoreRoles {
-  readonly voids: VoidFilter;
+export class RoleEnforcement {
+  readonly voids: VoidEntryFilter;
   readonly port: CoreRolesPort;
   readonly #roles: Roles;
   /** The members and proposals as of the core's last event, with which {@link review} compares the current ones. */
@@ -40,7 +40,7 @@ export class CoreRoles {
     this.#roles = port.members.roles!;
     this.#state = stateOf(port.members);
     this.#lastOwner = this.#owner;
-    this.voids = new VoidFilter(port.members, port.log);
+    this.voids = new VoidEntryFilter(port.members, port.log);
     port.kept.voids = new VoidQuota(port.members, port.log);
   }
 

@@ -11,7 +11,7 @@ import type { GroupUpdate } from '../core/group-update-types.ts';
 import { voidRangesOf } from './void-ranges.ts';
 import type { VoidRanges } from './void-ranges.ts';
 
-export class VoidFilter {
+export class VoidEntryFilter {
   readonly #members: MembershipLog;
   readonly #log: MessageLog;
   /** The ranges of void sequence numbers as of the core's last event, which the app's view of the messages reflects. */

@@ -1,7 +1,7 @@
 /** The part of a group's core that offers the app's replicas, such as Yjs documents, to neighbours and keepers. */
 import type { CurrentEvent } from '../core/current-event.ts';
-import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
-import type { GroupMembers } from '../membership/membership-writer.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import type { MembershipWriter } from '../membership/membership-writer.ts';
 import type { Replica, AntiEntropy } from './anti-entropy.ts';
 
 /** The prefix that keeps the names of the app's replicas apart from those of the group's built-in ones. */
@@ -10,11 +10,11 @@ export const SHARED = 'shared/';
 export interface SharedDataPort {
   readonly event: Pick<CurrentEvent, 'nowMs'>;
   readonly sync: Pick<AntiEntropy, 'add' | 'remove' | 'changed' | 'missed'>;
-  readonly keepers: Pick<GroupKeepers, 'add' | 'remove' | 'run'>;
-  readonly membership: Pick<GroupMembers, 'rotateIfStale'>;
+  readonly keepers: Pick<KeeperSelection, 'add' | 'remove' | 'run'>;
+  readonly membership: Pick<MembershipWriter, 'rotateIfStale'>;
 }
 
-export class SharedData {
+export class AppReplicas {
   /** The names of the open replicas, with their prefix. */
   readonly names: Set<string> = new Set<string>();
   readonly #port: SharedDataPort;

@@ -5,20 +5,20 @@
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { LocalAuthor } from '../core/local-author.ts';
-import type { Broadcasts } from '../core/broadcast-receiver.ts';
+import type { BroadcastReceiver } from '../core/broadcast-receiver.ts';
 import type { CurrentEvent } from '../core/current-event.ts';
-import type { Forks } from '../messages/fork-repair.ts';
+import type { ForkRepair } from '../messages/fork-repair.ts';
 import { GoodbyeTracker } from '../membership/goodbye-tracker.ts';
-import type { GroupKeepers } from '../keepers/client/keeper-selection.ts';
-import type { GroupMembers } from '../membership/membership-writer.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { receiptIn } from '../messages/receipt-messages.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { SyncState } from '../core/group-update-types.ts';
 import { HEARTBEATS } from '../presence/ephemeral-messages.ts';
 import type { EphemeralMessages } from '../presence/ephemeral-messages.ts';
-import { NonMembers, MEMBERSHIP_REPLICA } from '../membership/non-member-sync-gate.ts';
-import { Packets } from './packet-batcher.ts';
+import { NonMemberSyncGate, MEMBERSHIP_REPLICA } from '../membership/non-member-sync-gate.ts';
+import { PacketBatcher } from './packet-batcher.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
@@ -37,22 +37,22 @@ export interface NeighboursPort {
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;
   // The following parts of the core are created after `Neighbours`, so its constructor must not read them.
-  readonly keepers: Pick<GroupKeepers, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
-  readonly membership: Pick<GroupMembers, 'isIn' | 'keyChanges'>;
-  readonly forks: Pick<Forks, 'tipsOf' | 'compare'>;
-  readonly broadcasts: Pick<Broadcasts, 'isBehind'>;
+  readonly keepers: Pick<KeeperSelection, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
+  readonly membership: Pick<MembershipWriter, 'isIn' | 'keyChanges'>;
+  readonly forks: Pick<ForkRepair, 'tipsOf' | 'compare'>;
+  readonly broadcasts: Pick<BroadcastReceiver, 'isBehind'>;
   readonly ephemeral: Pick<EphemeralMessages, 'receiveForwarded'>;
   readonly author: Pick<LocalAuthor, 'status' | 'numbers'>;
 }
 
-export class Neighbours {
+export class NeighbourSync {
   readonly sync: AntiEntropy;
   /** Collects the anti-entropy messages for each neighbour until the event ends. */
-  readonly packets: Packets;
+  readonly packets: PacketBatcher;
   /** The progress of anti-entropy, as last reported to the group's handle. */
   state: SyncState = { hasNeighbours: false, isCaughtUp: false, isDelivered: true };
   readonly #port: NeighboursPort;
-  readonly #outsiders: NonMembers;
+  readonly #outsiders: NonMemberSyncGate;
   readonly #goodbye: GoodbyeTracker;
   /** The neighbours who were members before this event's first change of the members, if there was one. */
   #wereIn: readonly PeerId[] | undefined;
@@ -61,12 +61,12 @@ export class Neighbours {
     const { our, protocol, event, members, ring } = port;
     this.#port = port;
     this.#goodbye = new GoodbyeTracker(our, members);
-    this.#outsiders = new NonMembers({
+    this.#outsiders = new NonMemberSyncGate({
       members,
       send: (to, message) => this.packets.add(to, message, false),
       forget: (peer) => this.sync.left(peer, event.nowMs),
     });
-    this.packets = new Packets({
+    this.packets = new PacketBatcher({
       isLegacy: (peer) => this.sync.versionOf(peer) === 1,
       send: (to, content, hasDelta) => {
         const sealed = ring.seal('sync', content);

@@ -11,7 +11,7 @@ import { packetOf } from '../messages/wire.ts';
 export interface PacketsPort {
   /** Whether the neighbour speaks version 1 of anti-entropy, which cannot read packets of several messages. */
   isLegacy(peer: PeerId): boolean;
-  /** Encrypts and sends a packet. @param hasDelta if true, call {@link Packets.delivered} once it has arrived */
+  /** Encrypts and sends a packet. @param hasDelta if true, call {@link PacketBatcher.delivered} once it has arrived */
   send(to: PeerId, content: Uint8Array, hasDelta: boolean): boolean;
 }
 
@@ -24,7 +24,7 @@ interface Packet {
 /** Bytes reserved for the framing of each message in a packet. */
 const OVERHEAD_BYTES = 64;
 
-export class Packets {
+export class PacketBatcher {
   readonly #port: PacketsPort;
   /** The unsent packet of each neighbour. Call {@link send} for each at the end of an event. */
   readonly waiting: Map<PeerId, Packet> = new Map<PeerId, Packet>();

@@ -36,7 +36,7 @@ const MAX_BYTES: number = 64 * 1_024;
  */
 const MAX_OWN_BYTES: number = 2 * 2 ** 20;
 
-export class GroupMap {
+export class SharedMapWiring {
   readonly replica: SharedMap;
   readonly #port: GroupMapPort;
 

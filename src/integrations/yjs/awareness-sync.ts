@@ -35,7 +35,7 @@ const QUERY = null;
 /** The last awareness clock of each document that was open in this process. */
 const lastClocks = new WeakMap<object, number>();
 
-export class Cursors {
+export class AwarenessSync {
   readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #kind: string;

@@ -6,7 +6,7 @@ import { implementationOf } from '../../base/util/facade.ts';
 import { documentGroupOf } from '../../groups/api/group-internals.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Group } from '../../groups/group.ts';
-import { Cursors } from './awareness-sync.ts';
+import { AwarenessSync } from './awareness-sync.ts';
 import { SharedDocument } from './shared-document.ts';
 import { awarenessOf } from './provider-awareness.ts';
 import { OfflineDraft } from './offline-draft.ts';
@@ -38,7 +38,7 @@ export class HearsayProvider extends ProviderEmitter {
   readonly #closed: { unsubscribe(): void };
   #document: SharedDocument;
   #awareness: Awareness | undefined;
-  #cursors: Cursors | undefined;
+  #cursors: AwarenessSync | undefined;
   /** Saves local edits while the provider is disconnected, when the shared document and the cursors are detached. */
   #draft: OfflineDraft | undefined;
   /** Like `whenSynced`, but renewed each time that `connect` reattaches the document to the group. */
@@ -80,7 +80,7 @@ export class HearsayProvider extends ProviderEmitter {
     if (this.#awareness === undefined) {
       this.#awareness = awarenessOf(this.doc);
       if (this.#isDestroyed) this.#awareness.destroy();
-      else if (this.#draft === undefined) this.#cursors = new Cursors(this.#group, this.#name, this.#awareness);
+      else if (this.#draft === undefined) this.#cursors = new AwarenessSync(this.#group, this.#name, this.#awareness);
     }
     return this.#awareness;
   }
@@ -143,7 +143,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.#document = SharedDocument.in(this.#group, this.#name);
     this.#joined = this.#document.attach(this.doc, this);
     this.#joined.catch(() => undefined);
-    if (this.#awareness !== undefined) this.#cursors = new Cursors(this.#group, this.#name, this.#awareness);
+    if (this.#awareness !== undefined) this.#cursors = new AwarenessSync(this.#group, this.#name, this.#awareness);
   }
 
   #leave(): void {

@@ -39,7 +39,7 @@ import { DirectAddresses } from './addresses/direct-addresses.ts';
 import type { DirectAddressesConfig } from './addresses/direct-addresses.ts';
 import type { NodeEvents } from './node-events.ts';
 import { connectPeer } from './links/connect-peer.ts';
-import { DialGuard } from './links/untrusted-address-guard.ts';
+import { UntrustedAddressGuard } from './links/untrusted-address-guard.ts';
 import { ConnectionDriver } from './links/connection-driver.ts';
 import { LinkChangeSource, LINKS } from './overlays/link-changes.ts';
 import type { LinkChange } from './overlays/link-changes.ts';
@@ -101,7 +101,7 @@ export class Peers {
   readonly #connections: ConnectionManager;
   /** Performs the effects of the connection manager. */
   readonly #driver: ConnectionDriver;
-  readonly #guard: DialGuard;
+  readonly #guard: UntrustedAddressGuard;
   readonly #addresses: AddressManager;
   readonly #links: AnyLinks;
   readonly #names: TopicNames;
@@ -131,7 +131,7 @@ export class Peers {
     const discovers = (): boolean => this.#discovers !== false;
     const isPal = (peer: PeerId): boolean => this.isPal(peer);
     this.#options = options;
-    this.#guard = new DialGuard({
+    this.#guard = new UntrustedAddressGuard({
       clock,
       maxDialsPerHost: limits.maxDialsPerHost,
       get discover() {

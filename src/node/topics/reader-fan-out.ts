@@ -6,7 +6,7 @@ import type { TopicMessage } from './message.ts';
 import { UnreadQueue } from './unread-queue.ts';
 import type { UnreadLimits } from './unread-queue.ts';
 
-export class Inbox {
+export class ReaderFanOut {
   readonly #messages = new Subject<TopicMessage>();
   readonly #held: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;

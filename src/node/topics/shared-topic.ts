@@ -5,7 +5,7 @@ import type { Agent, MarkedData, Publication } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { Inbox } from './reader-fan-out.ts';
+import { ReaderFanOut } from './reader-fan-out.ts';
 import { idOf } from './message.ts';
 import type { TopicMessage } from './message.ts';
 import type { Published, TopicEvent } from './topic-types.ts';
@@ -67,7 +67,7 @@ export interface TopicBacklog {
 export class SharedTopic {
   readonly name: string;
   readonly #port: TopicsPort;
-  readonly #inbox: Inbox;
+  readonly #inbox: ReaderFanOut;
   readonly #events = new Subject<SharedEvent>();
   readonly #holders = new Set<object>();
   /** One entry for each bridge into this topic. */
@@ -102,7 +102,7 @@ export class SharedTopic {
     this.name = name;
     this.#port = port;
     this.#onClose = onClose;
-    this.#inbox = new Inbox(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
+    this.#inbox = new ReaderFanOut(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
     this.#ready = this.#start(after);
     // Prevent an unhandled rejection. `ready` reports the error.
     this.#ready.catch(() => undefined);
@@ -290,7 +290,9 @@ export class SharedTopic {
     this.#events.complete();
   }
 
-  /** Takes back the messages that a closed reader left unread, for the next reader. See {@link Inbox.takeBack}. */
+  /**
+   * Takes back the messages that a closed reader left unread, for the next reader. See {@link ReaderFanOut.takeBack}.
+   */
   takeBack(unread: readonly TopicMessage[]): void {
     this.#inbox.takeBack(unread);
   }

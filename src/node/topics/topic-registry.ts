@@ -8,7 +8,7 @@ import type { JoinOptions, Topic } from './topic-types.ts';
 /** The topic code loads on demand, so an app without topics never pays for it. */
 const load = /* @__PURE__ */ lazily(() => import('./topic-chunk.ts'));
 
-export class Topics {
+export class TopicRegistry {
   readonly #port: TopicsPort;
   readonly #joined = new Map<string, SharedTopic>();
   /** Topics that are closing. Joining one again waits until it has closed. */

@@ -5,7 +5,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 
-export class HelloTracker {
+export class FriendshipSyncTracker {
   readonly #maxLinks: number;
   /** The peers with an open link, oldest link first, and whether this node has sent its `Hello` on that link. */
   readonly #links = new Map<PeerId, boolean>();

@@ -20,7 +20,7 @@ import type { PeerMetrics } from '../../base/metrics.ts';
 import type { RemoteSubscriber, RemoteAgents, RemoteWatch } from './remote-agents.ts';
 import { Flooder } from './flooder.ts';
 import type { ReceivedRecord } from './flooder.ts';
-import { VerifyQueue } from './signature-preverify-queue.ts';
+import { SignaturePreverifyQueue } from './signature-preverify-queue.ts';
 
 export interface BroadcastPort {
   readonly our: PeerId;
@@ -99,7 +99,7 @@ export class Broadcast {
   /** Peers that ended this node's subscription. Each has a retry timer in `#subscriptions`. */
   readonly #kicked = new Set<PeerId>();
   readonly #subscribers = new Map<PeerId, RemoteSubscriber>();
-  readonly #verifying = new VerifyQueue();
+  readonly #verifying = new SignaturePreverifyQueue();
   #leave: () => void = () => undefined;
   #isClosed = false;
   readonly #alarm: Alarm;

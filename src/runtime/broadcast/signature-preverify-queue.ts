@@ -17,7 +17,7 @@ interface Waiting {
   isReady: boolean;
 }
 
-export class VerifyQueue {
+export class SignaturePreverifyQueue {
   readonly #waiting: Waiting[] = [];
   #bytes = 0;
 

@@ -50,7 +50,7 @@ const NOTHING = new Uint8Array(0);
 /** The encoded journal entries of one turn (a part), or one encoded rumor among them. */
 type Part = Uint8Array<ArrayBuffer>;
 
-export class Entries {
+export class JournalEntries {
   #bytes: Part = NOTHING;
   #view = new DataView(NOTHING.buffer);
   #start = 0;
@@ -176,7 +176,7 @@ export class Entries {
 
 /**
  * Cancels a Rumor entry that is not on disk yet, by changing its kind to `VOID`, which recovery skips.
- * @param record as {@link Entries.rumor} returned it
+ * @param record as {@link JournalEntries.rumor} returned it
  */
 export function withdraw(record: Uint8Array): void {
   record[0] = VOID;
@@ -204,7 +204,7 @@ export interface EntryReader {
   cursor(peer: string, column: number, number: number): void;
 }
 
-/** Decodes a buffer of journal entries that {@link Entries} made, and calls `reader` for each entry. */
+/** Decodes a buffer of journal entries that {@link JournalEntries} made, and calls `reader` for each entry. */
 export function readEntries(part: Uint8Array, reader: EntryReader): void {
   const view = new DataView(part.buffer, part.byteOffset, part.length);
   for (let at = 0, next = 0; at < part.length; at = next) {

@@ -7,7 +7,7 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { giveBack } from '../../base/util/buffer-pool.ts';
 import { decodeCheckpoint, encodeCheckpoint, isWithin } from './checkpoint.ts';
 import type { Span } from './checkpoint.ts';
-import { checkpointIn, Entries, STAYS, withdraw } from './journal-entries.ts';
+import { checkpointIn, JournalEntries, STAYS, withdraw } from './journal-entries.ts';
 import { FRIEND } from './topic-peers.ts';
 import { Hold, RumorTable } from './rumor-table.ts';
 import type { RumorHashKey } from './rumor-table.ts';
@@ -40,7 +40,7 @@ export interface LogPort {
 /** One write to the journal. */
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  /** The position of the write's first byte, as {@link Entries} counts positions. */
+  /** The position of the write's first byte, as {@link JournalEntries} counts positions. */
   readonly from: number;
   readonly numbers: readonly number[];
   /** The number of the newest rumor that the write covers. */
@@ -60,7 +60,7 @@ const MAX_UNWRITTEN_BYTES: number = 16 * 1024 * 1024;
 
 export class RumorLog<Rumor> {
   readonly rumors: RumorTable<Rumor>;
-  readonly entries: Entries = new Entries();
+  readonly entries: JournalEntries = new JournalEntries();
   /** The number of the newest rumor on disk. No newer rumor leaves this node or reaches the app. */
   written = 0;
   /**

@@ -22,7 +22,7 @@ import type { OverlayMembership } from './open-broadcasts.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import { accessOf, isOpenPath, refusalFor } from './subscriptions/access.ts';
-import type { Listeners } from './subscriptions/rumor-subscriber-tracker.ts';
+import type { RumorSubscriberTracker } from './subscriptions/rumor-subscriber-tracker.ts';
 import { maxWireBytes, OutgoingFact } from './subscriptions/outgoing-fact.ts';
 import { Subscriber } from './subscriptions/incoming-subscriptions.ts';
 import type { Watch, WatchName } from './subscriptions/watches.ts';
@@ -213,7 +213,7 @@ export class Host {
     return this.#running.get(name)?.rumors;
   }
 
-  listeners(name: string): Listeners | undefined {
+  listeners(name: string): RumorSubscriberTracker | undefined {
     return this.#running.get(name)?.listeners;
   }
 

@@ -12,7 +12,7 @@ import type { AgentRumors } from './rumors/agent-rumors.ts';
 import { CrashLoopGuard } from './rumors/crash-loop-guard.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import type { Access } from './subscriptions/access.ts';
-import { Listeners } from './subscriptions/rumor-subscriber-tracker.ts';
+import { RumorSubscriberTracker } from './subscriptions/rumor-subscriber-tracker.ts';
 import { Subscriptions } from './subscriptions/incoming-subscriptions.ts';
 import type { Subscriber } from './subscriptions/incoming-subscriptions.ts';
 import { Watches } from './subscriptions/watches.ts';
@@ -43,7 +43,7 @@ export class HostedAgent implements TurnTaker {
   readonly rumors: AgentRumors | undefined;
   readonly subscriptions: Subscriptions = new Subscriptions();
   readonly watches: Watches = new Watches();
-  readonly listeners: Listeners = new Listeners();
+  readonly listeners: RumorSubscriberTracker = new RumorSubscriberTracker();
   readonly #node: HostPort;
   readonly #host: AgentHost;
   readonly #crashLoopGuard: CrashLoopGuard;

@@ -26,7 +26,7 @@ export function compactable(db: Database): CompactableDatabase | undefined {
 }
 
 /** Compacts the deleted prefix of an append-only key range in the database: the journal or the seen-log. */
-export class DiskSpace {
+export class DiskSpaceReclaimer {
   readonly #db: CompactableDatabase | undefined;
   readonly #start: Uint8Array;
   /** The end of the key range that is waiting for compaction. */

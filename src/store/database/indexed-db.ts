@@ -5,7 +5,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
 import { IndexedDbLevel } from '../../base/platform/indexed-db-level.ts';
-import { JournalLevel } from '../journal/journal-in-database.ts';
+import { JournalInDatabase } from '../journal/journal-in-database.ts';
 import { rootCause, VIEW } from './level-helpers.ts';
 import type { Database } from './level-helpers.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
@@ -33,7 +33,7 @@ export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandl
           field: 'durability',
           message: 'A browser decides itself when it writes to the disk. Leave out `durability`.',
         });
-      return new JournalLevel(db, keptBytes, isSynced, secret, recover);
+      return new JournalInDatabase(db, keptBytes, isSynced, secret, recover);
     },
     recover: () => place.reopen(),
     release: () => place.close(),

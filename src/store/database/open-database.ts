@@ -6,7 +6,7 @@ import { openDir, recoveryOf } from '#database';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { readHex, writeHex } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { JournalLevel } from '../journal/journal-in-database.ts';
+import { JournalInDatabase } from '../journal/journal-in-database.ts';
 import { SOURCES_SECRET_BYTES } from '../seen/source-tags.ts';
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './level-helpers.ts';
 import type { AnyLevel, Database } from './level-helpers.ts';
@@ -97,7 +97,7 @@ async function openGiven(db: Database): Promise<DatabaseHandle> {
   return {
     db,
     dropped: undefined,
-    makeJournal: (...options) => new JournalLevel(db, ...options),
+    makeJournal: (...options) => new JournalInDatabase(db, ...options),
     recover: recoveryOf(root, root === db),
     release: () => {
       prefixes.delete(prefix);

@@ -7,19 +7,19 @@ import { VIEW } from '../database/level-helpers.ts';
 import type { Database } from '../database/level-helpers.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { JOURNAL_RANGE, journalKey, journalPosition } from '../database/key-layout.ts';
-import { DiskSpace } from '../database/disk-space-reclaimer.ts';
+import { DiskSpaceReclaimer } from '../database/disk-space-reclaimer.ts';
 import { segmentPlanOf } from './journal-interface.ts';
 import type { Journal, SegmentPlan, Rewritten, Written } from './journal-interface.ts';
 import { encodeRecord, readRecords } from './record.ts';
 import type { JournalRecord, JournalVisitor } from './record.ts';
 
-export class JournalLevel implements Journal {
+export class JournalInDatabase implements Journal {
   readonly #db: Database;
   readonly #plan: SegmentPlan;
   readonly #isSynced: boolean;
   readonly #secret: number;
   readonly #recover: Recover;
-  readonly #space: DiskSpace;
+  readonly #space: DiskSpaceReclaimer;
   /** The start positions of the journal's segments, oldest first. A segment is a key range that is deleted at once. */
   readonly #segments: number[] = [];
   #end = 0;
@@ -38,7 +38,7 @@ export class JournalLevel implements Journal {
     this.#isSynced = isSynced;
     this.#secret = secret;
     this.#recover = recover;
-    this.#space = new DiskSpace(db, JOURNAL_RANGE.gte);
+    this.#space = new DiskSpaceReclaimer(db, JOURNAL_RANGE.gte);
   }
 
   get end(): number {

@@ -8,7 +8,7 @@ import type { Database, Operation } from '../database/level-helpers.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { logKey, valueKey } from '../database/key-layout.ts';
 import { GrowableBuffer } from '../seen-log/growable-buffer.ts';
-import type { Sequence } from '../seen-log/batch-positions.ts';
+import type { BatchPositions } from '../seen-log/batch-positions.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
 /**
@@ -34,7 +34,7 @@ export interface WriteBehindPort {
   readonly db: Database;
   /** Whether every write must survive a power cut. */
   readonly isSynced: boolean;
-  readonly sequence: Sequence;
+  readonly sequence: BatchPositions;
   readonly recover: Recover;
   /** The journal position of the first record that holds rumors, or `Infinity`. */
   rumorsFrom(): number;

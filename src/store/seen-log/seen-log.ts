@@ -6,7 +6,7 @@ import { batchesOf, damage, checkedValue, VIEW } from '../database/level-helpers
 import type { Database } from '../database/level-helpers.ts';
 import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
-import type { DiskSpace } from '../database/disk-space-reclaimer.ts';
+import type { DiskSpaceReclaimer } from '../database/disk-space-reclaimer.ts';
 
 /** The read-ahead of a scan, in bytes. Our choice: a few full batches of ids, which have 256 KiB each. */
 const READ_AHEAD_BYTES: number = 1024 * 1024;
@@ -25,11 +25,11 @@ export class SeenLog {
    */
   #start: LogPosition = LOG_START;
   #working: Promise<void> | undefined;
-  readonly #space: DiskSpace;
+  readonly #space: DiskSpaceReclaimer;
   readonly #failed: () => void;
 
   /** @param failed called when a delete or a merge failed */
-  constructor(db: Database, space: DiskSpace, failed: () => void) {
+  constructor(db: Database, space: DiskSpaceReclaimer, failed: () => void) {
     this.#db = db;
     this.#space = space;
     this.#failed = failed;

@@ -10,7 +10,7 @@ import type { Random } from '../../base/random.ts';
 import type { Actor, SimulatedNode } from './overlay-node-types.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
 
-export class Attacker implements Actor {
+export class EclipseAttacker implements Actor {
   readonly #network: SimulatedNetwork;
   readonly #node: SimulatedNode;
   readonly #random: Random;

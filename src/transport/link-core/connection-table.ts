@@ -54,7 +54,7 @@ const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
  * All connections of a node, by id and by stage. Callers check the limit of a stage before they add to it. Only the
  * limits of `losing` and `leaving` are checked here, by `surplus`.
  */
-export class Connections {
+export class ConnectionTable {
   readonly #limits: LinkLimits;
   readonly #byId = new Map<ConnectionId, ConnectionState>();
   /** The connections of each stage, oldest first. A stage has one timeout, so its first connection expires first. */

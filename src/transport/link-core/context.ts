@@ -1,6 +1,6 @@
 /** State and helpers that the parts of the link core share. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import { Connections } from './connection-table.ts';
+import { ConnectionTable } from './connection-table.ts';
 import type { ConnectionState } from './connection-table.ts';
 import type { LinkEffect, LinkLimits, LinkNeed } from './inputs-and-effects.ts';
 import { checkIntervalMs, startProbe } from './liveness.ts';
@@ -9,7 +9,7 @@ export class LinkContext {
   readonly self: PeerId;
   readonly limits: LinkLimits;
   readonly needOf: (peer: PeerId) => LinkNeed;
-  readonly connections: Connections;
+  readonly connections: ConnectionTable;
   /** The current connection of each peer's link. Oldest link first. */
   readonly links: Map<PeerId, ConnectionState> = new Map();
   /** The node is closing: accept and dial nothing. */
@@ -24,7 +24,7 @@ export class LinkContext {
     this.self = self;
     this.limits = limits;
     this.needOf = needOf;
-    this.connections = new Connections(limits);
+    this.connections = new ConnectionTable(limits);
   }
 
   /**

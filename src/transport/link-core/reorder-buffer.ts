@@ -18,7 +18,7 @@ const HEAD_BYTES = 64;
  */
 export type MessageArrival = 'next' | 'early' | 'again';
 
-export class MessageOrder {
+export class ReorderBuffer {
   /** The sequence number of the next message to deliver. */
   #next = 0;
   /** The sequence number of the next message on each connection. A connection without an entry is at 0. */

@@ -3,7 +3,7 @@ import { assert, assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SecureChannel } from '../channel/channel.ts';
 import type { ConnectionId, LinkEffect, Reading } from '../link-core/inputs-and-effects.ts';
-import { MessageOrder } from '../link-core/reorder-buffer.ts';
+import { ReorderBuffer } from '../link-core/reorder-buffer.ts';
 import type { OpenConnections } from './open-connections.ts';
 import type { LinksOptions } from './options.ts';
 import type { LinkEventQueue } from './event-queue.ts';
@@ -19,7 +19,7 @@ export interface OpenLink {
   isCarried: boolean;
   /** Messages sent over all connections of the link, which is the next sequence number. */
   sent: number;
-  readonly order: MessageOrder;
+  readonly order: ReorderBuffer;
 }
 
 export interface LinkEffectRunnerPort {
@@ -102,7 +102,7 @@ export class LinkEffectRunner {
   }
 
   #up(peer: PeerId, id: ConnectionId): void {
-    this.#openLinks.set(peer, { ...this.#over(id), sent: 0, order: new MessageOrder() });
+    this.#openLinks.set(peer, { ...this.#over(id), sent: 0, order: new ReorderBuffer() });
     const connection = this.#connections.get(id);
     const info = {
       dialled: connection?.address,

@@ -18,7 +18,7 @@ import { NONE } from '../channel/noise-state.ts';
 import { LOST } from '../link-core/inputs-and-effects.ts';
 import type { LinkInput } from '../link-core/inputs-and-effects.ts';
 import { LinkCore } from '../link-core/link-core.ts';
-import type { MessageOrder } from '../link-core/reorder-buffer.ts';
+import type { ReorderBuffer } from '../link-core/reorder-buffer.ts';
 import { firstToAnswer } from '../happy-eyeballs.ts';
 import type { Connection, Listening, Visitor } from '../transport.ts';
 import { LinkEffectRunner } from './link-effects.ts';
@@ -415,7 +415,7 @@ export class Links {
    * Applies a change to a peer's reorder buffer. If messages were lost with a connection, ends the link, so that both
    * sides learn of the loss.
    */
-  #reorder({ channel }: OpenConnection, change: (order: MessageOrder) => void): void {
+  #reorder({ channel }: OpenConnection, change: (order: ReorderBuffer) => void): void {
     const peer = channel?.peer;
     const order = peer === undefined ? undefined : this.#openLinks.get(peer)?.order;
     if (peer === undefined || order === undefined) return;

@@ -13,7 +13,7 @@ import { dial, holePunch } from './dial-and-hole-punch.ts';
 import { loadNative, openNative } from './node-datachannel-endpoint.ts';
 import { firstStunServer } from './pick-stun-server.ts';
 import { StunResponder } from './stun.ts';
-import { UdpPort } from './udp-multiplexer.ts';
+import { UdpMultiplexer } from './udp-multiplexer.ts';
 import type { InboundHandlers } from './udp-multiplexer.ts';
 import { UdpSockets } from './udp-sockets.ts';
 
@@ -21,7 +21,7 @@ import { UdpSockets } from './udp-sockets.ts';
 const loadCertificates = lazily(() => import('./certificate.ts'));
 
 export function rtc(): Transport {
-  const ports = new Map<string, UdpPort>();
+  const ports = new Map<string, UdpMultiplexer>();
   const ownSecret = randomBytes(32);
   return {
     schemes: ['rtc'],
@@ -53,7 +53,7 @@ export async function answerStun(host: string, port: number): Promise<(() => voi
 }
 
 async function listen(
-  ports: Map<string, UdpPort>,
+  ports: Map<string, UdpMultiplexer>,
   { host, port: wanted, url }: RtcAddress,
   reception: InboundHandlers,
   secret: Uint8Array,
@@ -63,11 +63,11 @@ async function listen(
   // A UDP port stays bound after its listener has closed while connections still use it, so a new listener reuses it.
   const known = ports.get(`${host} ${wanted}`);
   if (known?.reception !== undefined) throw bindFailed(url, wanted);
-  const open = async (): Promise<UdpPort> => {
+  const open = async (): Promise<UdpMultiplexer> => {
     const sockets = await UdpSockets.open(host, wanted).catch((cause: NodeJS.ErrnoException) => {
       throw bindFailed(url, wanted, cause);
     });
-    return new UdpPort(library, certificateFrom(secret), sockets, () => ports.delete(key));
+    return new UdpMultiplexer(library, certificateFrom(secret), sockets, () => ports.delete(key));
   };
   const port = known ?? (await open());
   const key = `${host} ${port.port}`;

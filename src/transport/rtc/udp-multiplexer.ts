@@ -18,7 +18,7 @@ export interface InboundHandlers {
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
 }
 
-export class UdpPort {
+export class UdpMultiplexer {
   readonly certificate: Certificate;
   readonly #library: Library;
   readonly #sockets: UdpSockets;

@@ -16,11 +16,11 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
 import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameConfig, toSaved } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
-import { Audience } from './hear-tell-enforcement.ts';
+import { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { Refusal } from './known-peers.ts';
 import { Context } from './context.ts';
 import type { HeldRoute } from './held-rumors.ts';
-import { LocalWatches } from './peer-source-watches.ts';
+import { PeerSourceWatches } from './peer-source-watches.ts';
 import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.ts';
 import { ProxyPassing } from './proxy-passing.ts';
 import type { RestoredRumor } from './proxy-passing.ts';
@@ -75,8 +75,8 @@ export class GossipCore<Body> {
   readonly #context: Context<Body>;
   readonly #passing: ProxyPassing<Body>;
   readonly #rumors: RumorPolicy<Body>;
-  readonly #audience: Audience<Body>;
-  readonly #localWatches: LocalWatches<Body>;
+  readonly #audience: HearTellEnforcement<Body>;
+  readonly #localWatches: PeerSourceWatches<Body>;
   readonly #setup: Pick<CoreSetup<Body>, 'maxHops' | 'given' | 'hopsToPass' | 'pinConfig'>;
   #persisted: unknown;
 
@@ -87,8 +87,8 @@ export class GossipCore<Body> {
     this.#context = new Context(setup, this.#inEffect().config);
     this.#passing = new ProxyPassing(this.#context, setup, setup.held);
     this.#rumors = new RumorPolicy(this.#context, this.#passing, setup, setup.quarantined);
-    this.#audience = new Audience(this.#context);
-    this.#localWatches = new LocalWatches(this.#context, this.#audience);
+    this.#audience = new HearTellEnforcement(this.#context);
+    this.#localWatches = new PeerSourceWatches(this.#context, this.#audience);
   }
 
   get config(): GossipConfig {

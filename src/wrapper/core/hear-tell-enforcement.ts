@@ -11,7 +11,7 @@ export const FORBIDDEN = 'gossip-forbidden';
 /** The delay before subscribing again after a kick, in ms (Urbit). */
 const KICKED_RETRY_MS = 15_000;
 
-export class Audience<Body> {
+export class HearTellEnforcement<Body> {
   readonly #context: Context<Body>;
   /** Known peers whose subscription the policy refused or ended. */
   readonly #refused: Set<PeerId> = new Set();

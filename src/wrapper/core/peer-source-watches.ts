@@ -3,22 +3,22 @@
  * test/rules.md#w25. Sans-I/O.
  */
 import type { GossipConfig } from '../config.ts';
-import type { Audience } from './hear-tell-enforcement.ts';
+import type { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { Context } from './context.ts';
 import type { RequestedOverlayRole, PalsList } from './inputs-and-effects.ts';
 
 /** The delay before retrying a refused watch of this node's pals agent or overlay (Urbit's value for pals). */
 const LOCAL_RETRY_MS = 60_000;
 
-export class LocalWatches<Body> {
+export class PeerSourceWatches<Body> {
   readonly #context: Context<Body>;
-  readonly #audience: Audience<Body>;
+  readonly #audience: HearTellEnforcement<Body>;
   /** The lists of pals whose watch was refused, and whose retry timer is running. */
   readonly #palsRetries: Set<PalsList> = new Set();
   /** The watch of the overlay was refused, and its retry timer is running. */
   #overlayRetry = false;
 
-  constructor(context: Context<Body>, audience: Audience<Body>) {
+  constructor(context: Context<Body>, audience: HearTellEnforcement<Body>) {
     this.#context = context;
     this.#audience = audience;
   }

@@ -11,7 +11,7 @@ import type { Context } from './context.ts';
 import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './proxy-passing-delays.ts';
 import { HeldRumors } from './held-rumors.ts';
 import type { HeldLimits, HeldRumor, HeldRoute } from './held-rumors.ts';
-import { Proxies } from './proxy-selector.ts';
+import { ProxySelector } from './proxy-selector.ts';
 
 /** A rumor that was held for proxy passing before a restart, as read from disk. */
 export type RestoredRumor<Body> = Pick<
@@ -26,13 +26,13 @@ export class ProxyPassing<Body> {
   readonly #context: Context<Body>;
   readonly #limits: HeldLimits;
   readonly #held: HeldRumors<Body>;
-  readonly proxies: Proxies<Body>;
+  readonly proxies: ProxySelector<Body>;
 
   constructor(context: Context<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
     this.#context = context;
     this.#limits = limits;
     this.#held = new HeldRumors(limits);
-    this.proxies = new Proxies(context);
+    this.proxies = new ProxySelector(context);
     const { our } = context;
     for (const rumor of [...restored].sort((a, b) => a.deadlineMs - b.deadlineMs)) {
       this.#held.add({

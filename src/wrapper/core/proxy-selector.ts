@@ -45,7 +45,7 @@ interface Epoch {
   readonly successors: Map<PeerId, PeerId>;
 }
 
-export class Proxies<Body> {
+export class ProxySelector<Body> {
   readonly #context: Context<Body>;
   readonly #random: Random;
   /** The peers that refused to be a proxy, each with the time until which it is not asked. */

@@ -18,7 +18,7 @@ const OVERHEAD_BYTES = 32;
  */
 const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
 
-export class Greeting {
+export class NewSubscriberRumors {
   readonly #to: PeerId;
   readonly #bowl: Bowl;
   #bytes = 0;

@@ -12,7 +12,7 @@ import { configChange } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
-import { Greeting } from './new-subscriber-rumors.ts';
+import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
 
 /** Replaces an effect of the wrapped agent: an effect for the host, or an input for the core. */
 export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
@@ -46,7 +46,7 @@ export function routeEffects(
 ): readonly RoutedEffect[] {
   let config = current;
   const routed: RoutedEffect[] = [];
-  const greeting = serving === undefined ? undefined : new Greeting(serving, bowl);
+  const greeting = serving === undefined ? undefined : new NewSubscriberRumors(serving, bowl);
   for (const effect of effects) {
     if (effect.type !== 'fact') {
       const name = namesIn(effect).find(isReserved);

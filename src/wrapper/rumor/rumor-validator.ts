@@ -40,7 +40,7 @@ export interface ReceivedRumor extends ReadRumor {
   readonly size: number;
 }
 
-export class Intake {
+export class RumorValidator {
   readonly #marks: MarkCodec;
   readonly #core: GossipCore<Body>;
   readonly #agent: string;

@@ -10,7 +10,7 @@ import type { Registers } from '../../base/trust-settings-crdt.ts';
  * The config fields that the user chose for one agent, each with a version. The gossip core saves the values, in the
  * same event in which {@link save} saves the versions.
  */
-export class Choices {
+export class ConfigChoices {
   readonly #our: PeerId;
   #all: Registers;
 

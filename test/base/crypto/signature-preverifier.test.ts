@@ -4,7 +4,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { makePrimitives } from '../../../src/base/crypto/noble.ts';
 import { makePrimitives as nodePrimitives } from '../../../src/base/crypto/node.ts';
-import { Preverifier } from '../../../src/base/crypto/signature-preverifier.ts';
+import { SignaturePreverifier } from '../../../src/base/crypto/signature-preverifier.ts';
 
 type Signed = [publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array];
 
@@ -17,13 +17,13 @@ const signed = (text: string): Signed => {
 
 afterEach(() => void jest.restoreAllMocks());
 
-async function isCached(one: Signed, preverifier = new Preverifier()): Promise<boolean> {
+async function isCached(one: Signed, preverifier = new SignaturePreverifier()): Promise<boolean> {
   await preverifier.verify(...one);
   return preverifier.take(...one);
 }
 
 test('a valid signature is cached for one call, and for no other message', async () => {
-  const preverifier = new Preverifier();
+  const preverifier = new SignaturePreverifier();
   const [key, message, signature] = signed('hello');
   expect(await isCached([key, message, signature], preverifier)).toBe(true);
   expect(preverifier.take(key, message, signature)).toBe(false);
@@ -34,7 +34,7 @@ test('a valid signature is cached for one call, and for no other message', async
 });
 
 test('a caller that reuses its buffers cannot get another message cached', async () => {
-  const preverifier = new Preverifier();
+  const preverifier = new SignaturePreverifier();
   const [key, message, signature] = signed('hello');
   const verified = preverifier.verify(key, message, signature);
   message.fill(0);
@@ -62,7 +62,7 @@ test('a key of small order is never cached, although OpenSSL accepts any message
 });
 
 test('the cache holds the newest 256 signatures, and no message of more than 32 KiB', async () => {
-  const preverifier = new Preverifier();
+  const preverifier = new SignaturePreverifier();
   const all = Array.from({ length: 300 }, (_, i) => signed(`${i}`));
   for (const one of all) await preverifier.verify(...one);
   expect(all.map((one) => preverifier.take(...one))).toEqual(all.map((_, i) => i >= 300 - 256));

@@ -11,7 +11,7 @@ import type { Attachment } from '../../../src/groups/files/attachment.ts';
 import { CHUNK_BYTES, HASHES, lengthOf } from '../../../src/groups/files/chunks.ts';
 import { Files } from '../../../src/groups/files/files.ts';
 import { openFileStore } from '../../../src/groups/files/storage/folder-store.ts';
-import { GroupFiles } from '../../../src/groups/files/lazy-group-files.ts';
+import { LazyGroupFiles } from '../../../src/groups/files/lazy-group-files.ts';
 import type { FileProgress, FilesPort, GroupFile } from '../../../src/groups/files/file-types.ts';
 import { BUSY, readChunkRequest } from '../../../src/groups/files/chunk-request.ts';
 import { serveFile } from '../../../src/groups/files/streaming/serve-file.ts';
@@ -82,7 +82,7 @@ test('nobody waits for the answers of a member who left, or after the end', asyn
 
 test('an app hears of progress only when there is some', async () => {
   const member = new Member();
-  const files = new GroupFiles({
+  const files = new LazyGroupFiles({
     ...member.port,
     dir: root,
     group: 'progress',

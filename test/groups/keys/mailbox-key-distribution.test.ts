@@ -1,6 +1,6 @@
 /** The letters of a device leave, or somebody learns that they did not. */
 import { expect, test } from '@jest/globals';
-import { KeyDistribution } from '../../../src/groups/keys/mailbox-key-distribution.ts';
+import { MailboxKeyDistribution } from '../../../src/groups/keys/mailbox-key-distribution.ts';
 import { boxPublicKeyOf } from '../../../src/groups/keys/sealed-box.ts';
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
 import { Keyring, shortHash } from '../../../src/groups/keys/group-crypto.ts';
@@ -26,7 +26,7 @@ function annsMail(statementBytes: number, saved: ReadonlyMap<string, unknown> = 
     sealedBoxKey: () => boxPublicKeyOf(SECRET),
   } as unknown as MembershipLog;
   const seen = { posts: [] as Post[], tooLarge: 0, nowMs: 0 };
-  const mail = new KeyDistribution(
+  const mail = new MailboxKeyDistribution(
     {
       our: ANN,
       members,

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
-import { Presence } from '../../../src/groups/presence/failure-detector.ts';
+import { FailureDetector } from '../../../src/groups/presence/failure-detector.ts';
 import { Keyring, linkTo } from '../../../src/groups/keys/group-crypto.ts';
 import { SavedView } from '../../../src/runtime/broadcast/saved-view.ts';
 import { Broadcast } from '../../../src/runtime/broadcast/broadcast.ts';
@@ -171,7 +171,7 @@ describe('a routine heartbeat', () => {
 
   test('is no answer to a device that asks, however recent it is', () => {
     const [ann, bob] = [idOf(1), idOf(2)];
-    const presence = new Presence(ann);
+    const presence = new FailureDetector(ann);
     const asks = (nowMs: number): boolean => presence.receive(bob, { nextMs: 60_000, asks: [ann] }, nowMs);
     presence.next(true, NOW);
     expect(presence.next(false, NOW + 10_000).isRoutine).toBe(true);

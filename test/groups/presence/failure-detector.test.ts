@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Group } from '../../../src/index.ts';
-import { Presence, TICK_MS } from '../../../src/groups/presence/failure-detector.ts';
+import { FailureDetector, TICK_MS } from '../../../src/groups/presence/failure-detector.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { simulateApp } from '../../../src/tools/sim/index.ts';
 import { idOf } from '../support/members.ts';
@@ -27,7 +27,7 @@ class Room {
 }
 
 class Device {
-  readonly presence: Presence;
+  readonly presence: FailureDetector;
   readonly id: PeerId;
   isGone = false;
   signs = 0;
@@ -42,7 +42,7 @@ class Device {
     this.#room = room;
     this.#kind = kind;
     this.id = id;
-    this.presence = new Presence(id);
+    this.presence = new FailureDetector(id);
   }
 
   sees(other: Device): boolean {
@@ -74,7 +74,7 @@ class Device {
 }
 
 test('of a person with several devices, the one that was heard last says what they show', () => {
-  const presence = new Presence(idOf(9));
+  const presence = new FailureDetector(idOf(9));
   const [phone, laptop] = [idOf(1), idOf(2)];
   const shown = (): unknown[] =>
     [
@@ -149,7 +149,7 @@ test('with one member of the first version, all give signs as often as it expect
 });
 
 test('after its clock was set back, a device still gives signs, and sees who has gone', () => {
-  const presence = new Presence(idOf(1));
+  const presence = new FailureDetector(idOf(1));
   presence.next(false, START_MS);
   presence.came(idOf(2), { nextMs: SIGN_MS }, START_MS);
   const nowMs = START_MS - 3_600_000;
@@ -185,7 +185,7 @@ test.each([
   ['was asked for', { nextMs: SIGN_MS }],
   ['has the first version', {}],
 ])('a device that %s goes offline in the usual time, although the clock is set back by hours', (_, said) => {
-  const presence = new Presence(idOf(1));
+  const presence = new FailureDetector(idOf(1));
   presence.came(idOf(2), said, START_MS);
   presence.alone(START_MS);
   const nowMs = START_MS - 5 * 3_600_000;

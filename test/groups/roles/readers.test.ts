@@ -5,7 +5,7 @@ import { implementationOf } from '../../../src/base/util/facade.ts';
 import { MessageFiles } from '../../../src/groups/attachments/message-files.ts';
 import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { MessageLog } from '../../../src/groups/messages/message-log.ts';
-import { CoreRoles } from '../../../src/groups/roles/role-enforcement.ts';
+import { RoleEnforcement } from '../../../src/groups/roles/role-enforcement.ts';
 import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-quota.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import { HearsayProvider, whenSaved } from '../../../src/integrations/yjs/index.ts';
@@ -18,7 +18,7 @@ afterEach(() => void jest.restoreAllMocks());
 
 /** From now on, readers sign whatever their apps ask for. */
 function changeClients(): void {
-  jest.spyOn(CoreRoles.prototype, 'refusesToWrite').mockReturnValue(false);
+  jest.spyOn(RoleEnforcement.prototype, 'refusesToWrite').mockReturnValue(false);
   jest.spyOn(GroupHandle.prototype, 'isReader', 'get').mockReturnValue(false);
 }
 

@@ -5,7 +5,7 @@ import * as Y from 'yjs';
 import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { Group, GroupEvent } from '../../../src/index.ts';
-import { Cursors } from '../../../src/integrations/yjs/awareness-sync.ts';
+import { AwarenessSync } from '../../../src/integrations/yjs/awareness-sync.ts';
 import { Friends } from '../../groups/support/friends.ts';
 
 const awarenesses: Awareness[] = [];
@@ -14,14 +14,14 @@ afterEach(() => awarenesses.splice(0).forEach((awareness) => awareness.destroy()
 interface Desk {
   readonly group: GroupHandle;
   readonly awareness: Awareness;
-  readonly cursors: Cursors;
+  readonly cursors: AwarenessSync;
 }
 
 /** Opens a document without its text. */
 function open(group: Group<string>, { name = 'doc/notes', doc = new Y.Doc(), state }: Options = {}): Desk {
   const awareness = new Awareness(doc);
   awarenesses.push(awareness);
-  const cursors = new Cursors(implementationOf(group) as GroupHandle, name, awareness);
+  const cursors = new AwarenessSync(implementationOf(group) as GroupHandle, name, awareness);
   if (state !== undefined) awareness.setLocalState(state);
   return { group: implementationOf(group) as GroupHandle, awareness, cursors };
 }

@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { VerifyQueue } from '../../../src/runtime/broadcast/signature-preverify-queue.ts';
+import { SignaturePreverifyQueue } from '../../../src/runtime/broadcast/signature-preverify-queue.ts';
 
 /** A queue whose pre-verifications end when the test says so. */
 class Frames {
-  readonly queue = new VerifyQueue();
+  readonly queue = new SignaturePreverifyQueue();
   readonly delivered: number[] = [];
   readonly started: { resolve(value?: unknown): void; reject(error: Error): void }[] = [];
   #count = 0;

@@ -1,6 +1,6 @@
 /** The journal's entries lie in lent buffers, which tests fill with rubbish when they are given back. */
 import { expect, test } from '@jest/globals';
-import { Entries } from '../../../src/runtime/exchange/journal-entries.ts';
+import { JournalEntries } from '../../../src/runtime/exchange/journal-entries.ts';
 import { giveBack, lend } from '../../../src/base/util/buffer-pool.ts';
 import { settle, TestPeer } from './support/pair.ts';
 
@@ -9,7 +9,7 @@ const BODY = new Uint8Array(100_000).fill(2);
 
 test('a buffer is given back once its parts are on disk and its records have left the RAM, in any order', () => {
   for (const isWrittenFirst of [true, false]) {
-    const entries = new Entries();
+    const entries = new JournalEntries();
     const record = entries.rumor(ID, 0, BODY, 1, 0);
     const [part] = entries.take();
     // Goes into another buffer.
@@ -23,7 +23,7 @@ test('a buffer is given back once its parts are on disk and its records have lef
 });
 
 test('a buffer that is still written into is not given back', () => {
-  const entries = new Entries();
+  const entries = new JournalEntries();
   const record = entries.rumor(ID, 0, BODY, 1, 0);
   giveBack(entries.take()[0]!.buffer);
   giveBack(record.buffer);

@@ -7,7 +7,7 @@ import { Level } from 'level';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import type { Database } from '../../../src/store/database/level-helpers.ts';
 import { LOG_START, logKey, logPosition } from '../../../src/store/database/key-layout.ts';
-import { DiskSpace, WORTHWHILE_BYTES } from '../../../src/store/database/disk-space-reclaimer.ts';
+import { DiskSpaceReclaimer, WORTHWHILE_BYTES } from '../../../src/store/database/disk-space-reclaimer.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { commit } from '../fixtures/events.ts';
 
@@ -62,7 +62,7 @@ const at = (sequence: number): Uint8Array => logKey({ bucket: 1, sequence });
 
 test('one compaction runs at a time, and the ranges that waited follow', async () => {
   const { db, compactions, finish } = slowDatabase([WORTHWHILE_BYTES, 0, WORTHWHILE_BYTES, 0, WORTHWHILE_BYTES - 1]);
-  const space = new DiskSpace(db, logKey(LOG_START));
+  const space = new DiskSpaceReclaimer(db, logKey(LOG_START));
   space.reclaim(at(1));
   await finish();
   space.reclaim(at(2));
@@ -79,7 +79,7 @@ test('one compaction runs at a time, and the ranges that waited follow', async (
 
 test('stopping waits for the running compaction and starts no other', async () => {
   const { db, compactions, finish } = slowDatabase([WORTHWHILE_BYTES, 0, WORTHWHILE_BYTES]);
-  const space = new DiskSpace(db, logKey(LOG_START));
+  const space = new DiskSpaceReclaimer(db, logKey(LOG_START));
   space.reclaim(at(1));
   await finish();
   space.reclaim(at(2));
@@ -100,7 +100,7 @@ test('entries that an open reader pins are not compacted again at every delete',
     3 * WORTHWHILE_BYTES,
     0,
   ]);
-  const space = new DiskSpace(db, logKey(LOG_START));
+  const space = new DiskSpaceReclaimer(db, logKey(LOG_START));
   for (const sequence of [1, 2, 3]) {
     space.reclaim(at(sequence));
     await finish();

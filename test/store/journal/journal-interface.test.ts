@@ -8,7 +8,7 @@ import type { AnyLevel } from '../../../src/store/database/level-helpers.ts';
 import { segmentPlanOf } from '../../../src/store/journal/journal-interface.ts';
 import type { Journal } from '../../../src/store/journal/journal-interface.ts';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
-import { JournalLevel } from '../../../src/store/journal/journal-in-database.ts';
+import { JournalInDatabase } from '../../../src/store/journal/journal-in-database.ts';
 import { gapMarkerOf } from '../../../src/store/journal/record.ts';
 import type { JournalRecord, JournalVisitor } from '../../../src/store/journal/record.ts';
 
@@ -80,7 +80,7 @@ const places: readonly (readonly [name: string, make: () => (maxBytes?: number) 
     'a database',
     () => {
       const db: AnyLevel = new MemoryLevel();
-      return (maxBytes = 1_000_000) => new JournalLevel(db, maxBytes, false, SECRET);
+      return (maxBytes = 1_000_000) => new JournalInDatabase(db, maxBytes, false, SECRET);
     },
   ],
 ];

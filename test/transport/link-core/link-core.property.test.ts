@@ -5,9 +5,14 @@ import type { PeerId } from '../../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Random } from '../../../src/base/random.ts';
-import type { ConnectionId, LinkEffect, LinkInput, LinkLimits } from '../../../src/transport/link-core/inputs-and-effects.ts';
+import type {
+  ConnectionId,
+  LinkEffect,
+  LinkInput,
+  LinkLimits,
+} from '../../../src/transport/link-core/inputs-and-effects.ts';
 import { LinkCore } from '../../../src/transport/link-core/link-core.ts';
-import { MessageOrder } from '../../../src/transport/link-core/reorder-buffer.ts';
+import { ReorderBuffer } from '../../../src/transport/link-core/reorder-buffer.ts';
 
 const peerIds = ['1', '3', '5', '7', '9'].map((digit) => digit.repeat(64) as PeerId);
 const [ann = '' as PeerId, , self = '' as PeerId, , eve = '' as PeerId] = peerIds;
@@ -168,7 +173,7 @@ describe('two peers', () => {
     readonly downs: string[] = [];
     sent = 0;
     ups = 0;
-    #order = new MessageOrder();
+    #order = new ReorderBuffer();
     readonly ends = new Map<ConnectionId, End>();
     readonly #world: World;
     readonly #peer: PeerId;
@@ -205,7 +210,7 @@ describe('two peers', () => {
       if (end === undefined) return;
       if (effect.type === 'Up') this.ups += 1;
       if (effect.type === 'Up' || effect.type === 'Switch') this.current = end;
-      if (effect.type === 'Up') this.#order = new MessageOrder();
+      if (effect.type === 'Up') this.#order = new ReorderBuffer();
       if (effect.type === 'Switch') this.#send(end, { resume: this.sent });
       if (effect.type === 'Up') this.say();
       if (effect.type === 'Goaway' || effect.type === 'Close' || effect.type === 'Refuse') this.#goaway(end);

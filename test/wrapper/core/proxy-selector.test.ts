@@ -5,7 +5,7 @@ import { seededRandom } from '../../../src/base/random.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import { Context } from '../../../src/wrapper/core/context.ts';
 import type { HeldRumor } from '../../../src/wrapper/core/held-rumors.ts';
-import { MAX_FAILURES, MAX_REMEMBERED, Proxies } from '../../../src/wrapper/core/proxy-selector.ts';
+import { MAX_FAILURES, MAX_REMEMBERED, ProxySelector } from '../../../src/wrapper/core/proxy-selector.ts';
 import { ANN, BOB, NOW, peerOf, rumorOf } from './names.ts';
 
 const STRANGERS: readonly PeerId[] = Array.from({ length: MAX_REMEMBERED + 1 }, (_, n) => peerOf(1_000 + n));
@@ -27,7 +27,7 @@ function rumorFrom(from: PeerId): HeldRumor<string> {
 }
 
 /** @param seed one in whose first epoch we are not a diffuser */
-function proxiesAmong(peers: readonly PeerId[], seed: number | string = 1): Proxies<string> {
+function proxiesAmong(peers: readonly PeerId[], seed: number | string = 1): ProxySelector<string> {
   const given = gossipConfig({ hops: 3, hear: 'anybody', tell: 'anybody', pass: 'stem' }, 15);
   const context = new Context<string>({ our: ANN, maxHops: 15, given, random: seededRandom(seed) }, given);
   context.nowMs = NOW;
@@ -35,7 +35,7 @@ function proxiesAmong(peers: readonly PeerId[], seed: number | string = 1): Prox
     context.peers.applyNeighbor('up', peer);
     context.subscribers.set(peer, 1);
   }
-  return new Proxies(context);
+  return new ProxySelector(context);
 }
 
 describe('proxies', () => {

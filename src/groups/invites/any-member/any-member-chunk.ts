@@ -6,17 +6,17 @@ import type { Invite } from '../../../pals/invite-link.ts';
 import { Admission } from './admission.ts';
 import { LinkRedeemer } from './link-redeemer.ts';
 import type { AnyMemberLinkPort } from './link-port.ts';
-import { OwnLinks } from './link-issuer.ts';
+import { LinkIssuer } from './link-issuer.ts';
 
 /** One node's three roles in any-member links: as the inviter, as an admitting member, and as a newcomer. */
 export class AnyMemberLinks {
-  readonly own: OwnLinks;
+  readonly own: LinkIssuer;
   readonly admission: Admission;
   readonly #port: AnyMemberLinkPort;
 
   constructor(port: AnyMemberLinkPort) {
     this.#port = port;
-    this.own = new OwnLinks(port);
+    this.own = new LinkIssuer(port);
     this.admission = new Admission(port, (handle) => {
       this.own.follow(handle);
       return this.own.maintain(handle);

@@ -25,7 +25,7 @@ import { bytesOf, granting, withdrawal } from './link-statements.ts';
 import type { LinkTerms } from './link-statements.ts';
 
 interface Maintenance {
-  /** When {@link OwnLinks.maintain} last failed for the group. */
+  /** When {@link LinkIssuer.maintain} last failed for the group. */
   failedMs: number;
   /**
    * The group's grants, as of the last update of the node's table of invites. That update is skipped while they are the
@@ -39,7 +39,7 @@ const DELIVERY_MS = 2_000;
 /** The pause after maintenance has failed, as on a full disk, in ms (our choice). */
 const RETRY_MS = 60_000;
 
-export class OwnLinks {
+export class LinkIssuer {
   readonly #port: AnyMemberLinkPort;
   readonly #followed = new WeakMap<AnyHandle, Maintenance>();
 

@@ -1,13 +1,13 @@
 /** The parts of a node that any-member links need, and the messages between a newcomer and a member. Types only. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { InvitedTo, GroupWelcome } from '../group-registry-agent.ts';
-import type { Directory } from '../group-registry.ts';
+import type { GroupRegistry } from '../group-registry.ts';
 import type { InviterPort } from '../inviter-client.ts';
 import type { RunningGroups } from '../../lifecycle/running-groups.ts';
 
 export interface AnyMemberLinkPort {
   readonly node: InviterPort;
-  readonly directory: Directory;
+  readonly directory: GroupRegistry;
   readonly running: RunningGroups;
 }
 

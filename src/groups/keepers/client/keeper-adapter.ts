@@ -2,7 +2,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperLinks } from './keeper-links.ts';
 import type { MemberStores } from '../server/member-stores.ts';
-import type { KeeperStoreLinks } from './keeper-store-client.ts';
+import type { KeeperStoreClient } from './keeper-store-client.ts';
 import type { KeeperRequest } from './keeper-selection.ts';
 import { keeperCode$ } from './keeper-loader.ts';
 import type { KeeperSync } from './keeper-sync.ts';
@@ -50,7 +50,7 @@ export class KeeperAdapter {
       return void keeperCode$.value!.redact(keepers, our, request.job).then((how) => redacted(request.job, how));
     const shelf = request.type === 'put' ? request.put.shelf : request.shelf;
     if (request.type === 'follow') return this.#follow(keeper, shelf, request.isInside);
-    const links: KeeperStoreLinks = this.#inside.has(shelf) ? this.#port.members : keepers;
+    const links: KeeperStoreClient = this.#inside.has(shelf) ? this.#port.members : keepers;
     switch (request.type) {
       case 'unfollow':
         this.#followed.get(shelf)?.();

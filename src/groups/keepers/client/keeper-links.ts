@@ -7,7 +7,7 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/remote-agents.ts';
-import { KeeperStoreLinks } from './keeper-store-client.ts';
+import { KeeperStoreClient } from './keeper-store-client.ts';
 import type { KeeperStoreEvents } from './keeper-store-client.ts';
 import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
 import type { Post } from '../server/wire.ts';
@@ -42,7 +42,7 @@ interface LinksByAddress {
   told(peer: PeerId, addresses: readonly string[]): void;
 }
 
-export class KeeperLinks extends KeeperStoreLinks {
+export class KeeperLinks extends KeeperStoreClient {
   readonly #friends = new Set<PeerId>();
   readonly #listeners = new Set<() => void>();
   readonly #gates = new Map<PeerId, Gate>();

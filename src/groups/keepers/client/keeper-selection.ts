@@ -12,7 +12,7 @@ import type { FormerKeepers } from './former-keepers.ts';
 import type { Keeper } from '../../group.ts';
 import type * as KeeperCode from './keeper-chunk.ts';
 import type { KeeperSync } from './keeper-sync.ts';
-import { KeyDistribution } from '../../keys/mailbox-key-distribution.ts';
+import { MailboxKeyDistribution } from '../../keys/mailbox-key-distribution.ts';
 import type { GroupUpdate } from '../../core/group-update-types.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/upload-index.ts';
@@ -95,7 +95,7 @@ const REASONS = {
 const TOO_LARGE =
   'the new key of this group needs a statement that is too large for keepers. Members get it when they are online together';
 
-export class GroupKeepers {
+export class KeeperSelection {
   readonly #port: GroupKeepersPort;
   #sync: KeeperSync | undefined;
   /** Tracks the keepers that only departed members had announced. {@link attach} creates it. */
@@ -117,7 +117,7 @@ export class GroupKeepers {
    * is not caught up.
    */
   isReading = false;
-  readonly #mail: KeyDistribution;
+  readonly #mail: MailboxKeyDistribution;
   /**
    * The keepers' ids and the secrets' hashes as one string, from when key distribution was last told of the keepers'
    * stores. It detects a change of either.
@@ -137,7 +137,7 @@ export class GroupKeepers {
     this.#cursors = new Map(
       keys.map((key) => [key.slice(CURSORS.length), (saved.get(key) as ChainCursor | null) ?? undefined]),
     );
-    this.#mail = new KeyDistribution(
+    this.#mail = new MailboxKeyDistribution(
       {
         our: port.our,
         members: port.members,

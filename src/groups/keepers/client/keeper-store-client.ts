@@ -20,7 +20,7 @@ export interface KeeperStoreEvents {
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 const NOTHING = new Uint8Array(0);
 
-export class KeeperStoreLinks {
+export class KeeperStoreClient {
   protected readonly peers: RemoteAgents;
   protected readonly topic: string;
 

@@ -5,7 +5,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-agents.ts';
-import { KeeperStoreLinks } from '../client/keeper-store-client.ts';
+import { KeeperStoreClient } from '../client/keeper-store-client.ts';
 import { DROP, MEMBERS } from './wire.ts';
 
 /** Access to the agents of this node. */
@@ -18,7 +18,7 @@ export interface OwnAgents {
   poke(name: string, mark: string, data: unknown): Promise<void>;
 }
 
-export class MemberStores extends KeeperStoreLinks {
+export class MemberStores extends KeeperStoreClient {
   readonly #our: PeerId;
   readonly #own: OwnAgents;
   /** The access check of each store that this device hosts, by store id. */

@@ -10,19 +10,19 @@ import type { RoleTerms } from './authority.ts';
 import type { V3State } from './evaluation.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
-import { V3Roles } from './v3-role-view.ts';
+import { V3RoleView } from './v3-role-view.ts';
 import type { LastOf } from './v3-role-view.ts';
 import { bodyFor } from './statement-wire.ts';
 import { withTerms } from './charters.ts';
 import { kindOf, QUOTAS } from './per-person-evaluation.ts';
 
 export class RoleStatements {
-  readonly #roles: V3Roles;
+  readonly #roles: V3RoleView;
   readonly #our: PeerId;
   readonly #roster: V3Roster;
 
   constructor({ roles }: MembershipLog) {
-    assert(roles instanceof V3Roles, 'only a group with roles changes them');
+    assert(roles instanceof V3RoleView, 'only a group with roles changes them');
     [this.#roles, this.#our, this.#roster] = [roles, roles.our, roles.roster];
   }
 

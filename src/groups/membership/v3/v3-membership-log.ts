@@ -6,7 +6,7 @@ import { BaseMembershipLog } from '../base-membership-log.ts';
 import { CREATION } from '../statement-types.ts';
 import type { Statement } from '../statement-types.ts';
 import { V3Roster } from './v3-roster.ts';
-import { V3Roles } from './v3-role-view.ts';
+import { V3RoleView } from './v3-role-view.ts';
 import { bodyFor, decodeV3Statement } from './statement-wire.ts';
 
 /** The largest statement that fits a sealed box beside a secret, in bytes. */
@@ -17,7 +17,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
 
   constructor(our: PeerId, creator: PeerId) {
     super(our, new V3Roster(our, creator));
-    this.roles = new V3Roles(our, this.roster);
+    this.roles = new V3RoleView(our, this.roster);
   }
 
   idOf(signed: Uint8Array): string {

@@ -11,7 +11,7 @@ import { bodyFor } from './statement-wire.ts';
 
 export type LastOf = (device: PeerId) => number;
 
-export class V3Roles implements Roles {
+export class V3RoleView implements Roles {
   readonly our: PeerId;
   readonly roster: V3Roster;
 

@@ -17,7 +17,7 @@ import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
 import { APP_VALUES, ERASED_FILES } from '../../core/saved-group.ts';
 import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-content-format.ts';
-import { isSamePerson, TakeBacks } from './take-back-coverage.ts';
+import { isSamePerson, TakeBackCoverage } from './take-back-coverage.ts';
 
 /**
  * The database key of an index, by author, of the entries that are or carry a take-back. With it, opening a group need
@@ -51,7 +51,7 @@ export class Eraser {
    */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
-  #index: TakeBacks | undefined;
+  #index: TakeBackCoverage | undefined;
   /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
   readonly #due: Entry[] = [];
   /**
@@ -173,7 +173,7 @@ export class Eraser {
   #apply(takeBacks: readonly Entry[]): void {
     if (takeBacks.length === 0) return;
     const { log, members } = this.#port;
-    const index = new TakeBacks(takeBacks);
+    const index = new TakeBackCoverage(takeBacks);
     for (const device of this.#devicesBeside(takeBacks))
       for (const entry of log.messagesBy(device)) {
         const takeBack = entry.takeBack === undefined ? index.covering(entry, members.members) : undefined;
@@ -229,8 +229,8 @@ export class Eraser {
     return former === undefined ? [person] : [person, former.person];
   }
 
-  get #takeBacks(): TakeBacks {
-    return (this.#index ??= new TakeBacks(
+  get #takeBacks(): TakeBackCoverage {
+    return (this.#index ??= new TakeBackCoverage(
       [...this.#holderEntries, ...this.#port.tombstones()].flatMap((entry) => takeBackIn(entry) ?? []),
     ));
   }

@@ -31,7 +31,7 @@ export function isSamePerson(members: ReadonlyMap<PeerId, Member>, one: Position
 }
 
 /** An index of take-backs by the ids that they name. */
-export class TakeBacks {
+export class TakeBackCoverage {
   readonly #byId = new Map<string, Set<Entry>>();
 
   constructor(takeBacks: Iterable<Entry>) {

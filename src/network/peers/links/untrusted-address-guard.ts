@@ -43,7 +43,7 @@ export interface DialGuardOptions {
   hasWorked(peer: PeerId, address: string): boolean;
 }
 
-export class DialGuard {
+export class UntrustedAddressGuard {
   readonly #options: DialGuardOptions;
   readonly #networks = new Set<PrivateNetwork>();
   /**

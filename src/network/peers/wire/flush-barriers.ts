@@ -19,7 +19,7 @@ export interface BarriersPort {
   ended(peer: PeerId, session: PeerSession): void;
 }
 
-export class Barriers {
+export class FlushBarriers {
   readonly #port: BarriersPort;
 
   constructor(port: BarriersPort) {

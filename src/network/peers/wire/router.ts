@@ -11,7 +11,7 @@ import type { RemoteWatch, Watcher } from '../../../runtime/broadcast/remote-age
 import type { PeerId } from '../../../base/ids.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import { Barriers } from './flush-barriers.ts';
+import { FlushBarriers } from './flush-barriers.ts';
 import { FactWriter } from './fact-writer.ts';
 import type { LinkSender } from './fact-writer.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from './messages.ts';
@@ -61,13 +61,13 @@ const MAX_RECORDS_PER_LINK = 1_000;
 export class MessageRouter {
   readonly #port: MessageRouterPort;
   readonly #sessions = new Map<PeerId, PeerSession>();
-  readonly #barriers: Barriers;
+  readonly #barriers: FlushBarriers;
   #closed = false;
 
   constructor(port: MessageRouterPort) {
     this.#port = port;
     const send = (peer: PeerId, message: NodeMessage): void => this.#send(peer, message);
-    this.#barriers = new Barriers({
+    this.#barriers = new FlushBarriers({
       clock: port.clock,
       limits: port.limits,
       barrier: (done) => port.barrier(done),

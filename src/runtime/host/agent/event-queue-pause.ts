@@ -11,7 +11,7 @@ export interface PauseEnd {
   abandoned(why: Error): void;
 }
 
-export class Pause {
+export class EventQueuePause {
   readonly #clock: Clock;
   #current: { cancel(): void; readonly end: PauseEnd } | undefined;
 

@@ -9,7 +9,7 @@ export interface StreamPort {
   failed(error: unknown): void;
 }
 
-export class Streams {
+export class HandlerObservables {
   readonly #ends = new Set<() => void>();
 
   get size(): number {

@@ -27,8 +27,8 @@ import { agentFailed, notRunning, overloaded, tooSlow } from './errors.ts';
 import { handlerOf, callHandler, subscriberOf } from './event.ts';
 import type { AgentInput, EventCallback, EndedEvent } from './event.ts';
 import { EventQueue } from './event-queue.ts';
-import { Pause } from './event-queue-pause.ts';
-import { Streams } from './handler-observables.ts';
+import { EventQueuePause } from './event-queue-pause.ts';
+import { HandlerObservables } from './handler-observables.ts';
 
 /** The runner's callbacks into the host. All are synchronous, and only `publish` may throw. */
 export interface RunnerPort extends BowlsPort {
@@ -73,8 +73,8 @@ export class AgentRunner {
   readonly #port: RunnerPort;
   readonly #queue: EventQueue;
   readonly #state: AgentState;
-  readonly #streams: Streams = new Streams();
-  readonly #pause: Pause;
+  readonly #streams: HandlerObservables = new HandlerObservables();
+  readonly #pause: EventQueuePause;
   readonly #bowls: Bowls;
   /**
    * A token for the agent's current incarnation (run), replaced at each restart. Events and subscribers of earlier runs
@@ -102,7 +102,7 @@ export class AgentRunner {
       (wire) => this.enqueue({ handler: 'onWake', wire, src: our }),
       (event, error) => this.#ended(event, error),
     );
-    this.#pause = new Pause(clock);
+    this.#pause = new EventQueuePause(clock);
     this.#bowls = new Bowls(name, port, (effects, handler) => this.#state.check(effects, handler));
   }
 

@@ -21,7 +21,7 @@ import type { SavedAgent } from '../../../store/store.ts';
 import { overloaded } from '../agent/errors.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import type { RemoteWatch } from '../../broadcast/remote-agents.ts';
-import { ExchangePort } from './exchange-io-adapter.ts';
+import { ExchangeIoAdapter } from './exchange-io-adapter.ts';
 import type { AgentRumorsPort } from './exchange-io-adapter.ts';
 import { DisconnectedSubscribers } from './disconnected-subscribers.ts';
 import { AckBarrier } from './ack-barrier.ts';
@@ -74,7 +74,7 @@ interface CopyForward {
 export class AgentRumors {
   readonly #port: AgentRumorsPort;
   readonly #exchange: Exchange<ReadRumor>;
-  readonly #exchangePort: ExchangePort;
+  readonly #exchangePort: ExchangeIoAdapter;
   /** Reports of publications, held until the recipients are known. */
   #published: PublishedReport[] = [];
   /** Callbacks that wait until the agent has handled all rumors up to `number`. */
@@ -94,7 +94,7 @@ export class AgentRumors {
   constructor(port: AgentRumorsPort) {
     this.#port = port;
     this.#alarm = new Alarm(port.clock, () => port.scheduleTurn());
-    this.#exchangePort = new ExchangePort(port);
+    this.#exchangePort = new ExchangeIoAdapter(port);
     this.#exchange = new Exchange(
       {
         maxRumors: MAX_RUMORS,

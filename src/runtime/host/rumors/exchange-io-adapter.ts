@@ -38,7 +38,7 @@ export interface AgentRumorsPort {
   report(report: Report): void;
 }
 
-export class ExchangePort implements ExchangeIo<ReadRumor> {
+export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   exchange!: Exchange<ReadRumor>;
   /** The peers' subscriptions to this node. `watches` has this node's subscriptions to peers. */
   readonly subscribers: Map<Peer, Subscriber> = new Map();

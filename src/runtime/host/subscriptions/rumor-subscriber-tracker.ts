@@ -9,7 +9,7 @@ export interface ListenersPort {
 }
 
 /** The set of subscribed peers. `limits.maxWatchesPerPeer` and `limits.maxLinks` bound its size. */
-export class Listeners {
+export class RumorSubscriberTracker {
   /** The number of open subscriptions by peer. */
   readonly #open = new Map<PeerId, number>();
   readonly #ports = new Set<ListenersPort>();

@@ -23,7 +23,7 @@ import { encodingWarning, expectWholeLine } from '../text-input.ts';
 import { ReceivedFiles, textOf } from './received-files.ts';
 import { MemberCommands } from './member-commands.ts';
 import { ROLE_COMMANDS, RoleCommands } from './role-commands.ts';
-import { Screen } from './line-editor.ts';
+import { LineEditor } from './line-editor.ts';
 import { formatTime } from './format-time.ts';
 
 export interface ChatOptions extends CommonOptions {
@@ -138,7 +138,7 @@ class ChatSession {
   readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
   /** The names of the members whose receipts are outstanding. */
   readonly #unconfirmed$ = new BehaviorSubject<readonly string[]>([]);
-  #screen: Screen | undefined;
+  #screen: LineEditor | undefined;
   /** The timestamp of the last printed message. */
   #lastMs = Infinity;
   #isOk = true;
@@ -171,7 +171,7 @@ class ChatSession {
       error: (error: Error) => this.#fail(error),
     });
     await this.#until(this.#people$, (people) => people.length > 0);
-    const screen = new Screen(this.#terminal, promptOf(this.#room.me));
+    const screen = new LineEditor(this.#terminal, promptOf(this.#room.me));
     this.#screen = screen;
     if (!screen.isTerminal) news.add(this.#room.lacking$?.subscribe((names) => this.#unconfirmed$.next(names)));
     screen.lines.on('SIGINT', () => this.#shutdown.request());
@@ -222,7 +222,7 @@ class ChatSession {
       );
   }
 
-  async #sendInput(screen: Screen): Promise<void> {
+  async #sendInput(screen: LineEditor): Promise<void> {
     let firstFriend: Promise<void> | undefined;
     for await (const text of screen.lines) {
       // Piped input may end at once, which stops the node. So delay the first line until another member is online.

@@ -6,7 +6,7 @@ import type { Interface } from 'node:readline';
 import type { Terminal } from '../terminal.ts';
 import { textStream } from '../text-input.ts';
 
-export class Screen {
+export class LineEditor {
   /** The lines of standard input. */
   readonly lines: Interface;
   /** Whether input and output are both TTYs, so that typed text is echoed. */

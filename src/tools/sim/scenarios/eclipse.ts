@@ -2,7 +2,7 @@
  * `eclipse`: an eclipse attack, in which attackers flood the overlay with Joins while honest newcomers join. Sans-I/O.
  */
 import type { OverlayContact } from '../../../network/hyparview/messages.ts';
-import { Attacker } from '../eclipse-attacker.ts';
+import { EclipseAttacker } from '../eclipse-attacker.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { giantNodes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
@@ -41,7 +41,7 @@ export function runEclipse(options: ScenarioOptions): ScenarioOutcome<EclipseFig
   for (let i = 0; i < Math.round(options.attackers * nodes); i += 1) {
     network.addActor((node) => {
       attackers.push(node.contact);
-      return new Attacker(network, node, attackers, victim, cycleMs(network));
+      return new EclipseAttacker(network, node, attackers, victim, cycleMs(network));
     });
   }
   const newcomers: NodeIndex[] = [];

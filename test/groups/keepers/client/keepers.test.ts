@@ -1,7 +1,7 @@
 /** Friends who keep for a group, on real nodes. */
 import { describe, expect, jest, test } from '@jest/globals';
 import type { Group } from '../../../../src/index.ts';
-import { KeeperStoreLinks } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
+import { KeeperStoreClient } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { Friends, history } from '../../support/friends.ts';
@@ -106,7 +106,7 @@ describe('a friend who is not in the group', () => {
     await cat.befriend(ann);
     await ann.say('hello');
     expect(ann.trip.keepers).toMatchObject([{ hasAll: true }]);
-    const follow = jest.spyOn(KeeperStoreLinks.prototype, 'follow');
+    const follow = jest.spyOn(KeeperStoreClient.prototype, 'follow');
     await world.until(cat.node.pals.part(ann.id));
     await world.until(cat.node.pals.meet(ann.id));
     await world.settle(1_000);

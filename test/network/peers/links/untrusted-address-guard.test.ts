@@ -1,14 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { DialGuard } from '../../../../src/network/peers/links/untrusted-address-guard.ts';
+import { UntrustedAddressGuard } from '../../../../src/network/peers/links/untrusted-address-guard.ts';
 import { ManualClock } from '../../../support/clock.ts';
 
 const PAL = 'a'.repeat(64) as PeerId;
 const REACHED = 'ws://192.0.2.9:7700';
 
-function guard(named: readonly string[] = []): { guard: DialGuard; clock: ManualClock } {
+function guard(named: readonly string[] = []): { guard: UntrustedAddressGuard; clock: ManualClock } {
   const clock = new ManualClock();
-  const made = new DialGuard({
+  const made = new UntrustedAddressGuard({
     clock,
     maxDialsPerHost: 3,
     discover: true,
@@ -92,7 +92,7 @@ test('a pal can have us dial a host ten times a minute, and as often as needed w
 test('a stranger is dialled on a private network where we reached it before, and as rarely as any other', () => {
   const clock = new ManualClock();
   const [stranger, other] = ['b', 'c'].map((digit) => digit.repeat(64) as PeerId);
-  const made = new DialGuard({
+  const made = new UntrustedAddressGuard({
     clock,
     maxDialsPerHost: 3,
     discover: true,
@@ -118,7 +118,7 @@ test('naming a network changes the verdict on addresses that were refused before
 
 // test/rules.md#whom-we-dial
 describe('limits.maxDialsPerHost', () => {
-  const dials = (made: DialGuard, addresses: readonly string[]): boolean[] =>
+  const dials = (made: UntrustedAddressGuard, addresses: readonly string[]): boolean[] =>
     addresses.map((address) => made.take(address));
   const ports = (host: string, count: number): string[] =>
     Array.from({ length: count }, (_, i) => `ws://${host}:${7700 + i}`);

@@ -1,7 +1,7 @@
 /** Takes the place of `#database` and `#control`: the part of `abstract-level` that the store uses, on a `Disk`. */
 import type { Database, Operation } from '../../../../../src/store/database/level-helpers.ts';
 import type { DatabaseHandle } from '../../../../../src/store/database/database-handle.ts';
-import { JournalLevel } from '../../../../../src/store/journal/journal-in-database.ts';
+import { JournalInDatabase } from '../../../../../src/store/journal/journal-in-database.ts';
 import type { Disk } from './disk.ts';
 import { machine } from './machine.ts';
 
@@ -87,7 +87,7 @@ export function openDir(dir: string): Promise<DatabaseHandle> {
   return Promise.resolve({
     db,
     dropped: undefined,
-    makeJournal: (...options) => new JournalLevel(db, ...options),
+    makeJournal: (...options) => new JournalInDatabase(db, ...options),
     recover: undefined,
     release: () => Promise.resolve(),
   });
