@@ -53,15 +53,19 @@ async function gather(
 ): Promise<unknown> {
   if (asked.has(host) || asked.size >= MAX_NAMES) return undefined;
   asked.add(host);
+  let cause: unknown;
   try {
     for (const pieces of await lookUp(`_dnsaddr.${host}`)) {
       const address = await readRecord(pieces.join(''));
       if (address === undefined || found.size >= MAX_ADDRESSES) continue;
       const expected = peer ?? address.peer;
       if (address.scheme !== 'dnsaddr') found.add(formatAddress(address.url, expected));
-      else await gather({ ...address, ...(expected !== undefined && { peer: expected }) }, lookUp, found, asked);
+      else {
+        const within = { ...address, ...(expected !== undefined && { peer: expected }) };
+        cause = (await gather(within, lookUp, found, asked)) ?? cause;
+      }
     }
-    return undefined;
+    return cause;
   } catch (error) {
     return error;
   }

@@ -87,6 +87,16 @@ describe('resolveAddress', () => {
     expect(asked).toHaveLength(1);
   });
 
+  test('the cause is the failure of a name within the name, also if a later one only has no address', async () => {
+    const texts = {
+      '_dnsaddr.a.example': ['dnsaddr=/dnsaddr/b.example', 'dnsaddr=/dnsaddr/c.example'],
+      '_dnsaddr.c.example': [],
+    };
+    await expect(resolveAddress('dnsaddr://a.example', never, names(texts))).rejects.toMatchObject({
+      cause: { message: 'ENOTFOUND _dnsaddr.b.example' },
+    });
+  });
+
   test('an unknown name fails with HEARSAY_UNREACHABLE, with the cause', async () => {
     await expect(resolveAddress('dnsaddr://a.example', never, names({}))).rejects.toMatchObject({
       code: 'HEARSAY_UNREACHABLE',
