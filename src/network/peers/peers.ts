@@ -402,6 +402,11 @@ export class Peers {
     return [...new Set([...this.#addresses.of(peer), ...(this.#addressHints.get(peer) ?? [])])];
   }
 
+  /** Like {@link addressesOf}, without the unsigned hints. */
+  bookedAt(peer: PeerId): readonly string[] {
+    return this.#addresses.of(peer);
+  }
+
   /** The signed address record of a peer. */
   recordOf(peer: PeerId): Uint8Array | undefined {
     return this.#addresses.contact(peer).record;

@@ -22,6 +22,8 @@ import { BOOK_KEY } from '../../../network/peers/addresses/address-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { EventChanges, Store } from '../../../store/store.ts';
 import { SavedView } from '../../../runtime/broadcast/saved-view.ts';
+import { parseAddress } from '../../../transport/address/address.ts';
+import { parseIp } from '../../../transport/address/ip.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import type { BackedUpApp } from './backup-apps.ts';
@@ -36,6 +38,8 @@ export interface NodeOnDisk {
   readonly dir?: string | undefined;
   /** The addresses at which peers can dial the node, if it runs. */
   readonly addresses?: readonly string[];
+  /** If the node runs: the addresses in its book at which it would dial a peer, best first. */
+  readonly peers?: { bookedAt(peer: PeerId): readonly string[] };
   /** The current time, in ms since 1970. */
   readonly nowMs: number;
 }
@@ -172,11 +176,15 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
  * The address book for a backup, with this device in it. It has to be useful in a year, and signed address records last
  * only two days. So friends' addresses are saved as addresses that were dialled successfully, which need no signature:
  * a dialler checks the peer id anyway.
+ * @param members of the user's groups. Their addresses are saved likewise, or a restored device that reaches no friend
+ *   would refuse the private ones. That is limited to IP addresses that this node would dial itself, since a name may
+ *   lead to any private network
  * @param reader the device that will use the book
  */
 export async function readAddressBook(
-  { store, identity, limits, addresses = [], nowMs }: NodeOnDisk,
+  { store, identity, limits, addresses = [], peers, nowMs }: NodeOnDisk,
   friends: readonly Friend[],
+  members: readonly PeerId[],
   reader: PeerId,
 ): Promise<Uint8Array> {
   const options = {
@@ -189,7 +197,10 @@ export async function readAddressBook(
   const saved = await store.readMeta(BOOK_KEY);
   const book = saved === undefined ? new AddressBook(options) : AddressBook.fromBytes(saved, options, nowMs);
   const places = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
-  for (const [id, known] of [...places, [identity.id, addresses] as const])
+  const isSafe = (id: PeerId, address: string): boolean =>
+    book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
+  const ofMembers = members.map((id) => [id, (peers?.bookedAt(id) ?? []).filter((one) => isSafe(id, one))] as const);
+  for (const [id, known] of [...ofMembers, ...places, [identity.id, addresses] as const])
     for (const address of [...known].reverse()) book.worked(id, address, nowMs);
   return book.toBytes();
 }

@@ -88,7 +88,7 @@ export async function makeBackup(
   const { files = [], leftOut = [] } =
     dir === undefined ? {} : await readOwnFiles(dir, identity.id, onDisk(groups, identity.id));
   const pals = await readFriends(device.store);
-  const book = await readAddressBook(device, pals, key.id);
+  const book = await readAddressBook(device, pals, devicesIn(groups, identity.id), key.id);
   const [apps, blocked] = [await readApps(device.store, identity.id, pause), await readBlocked(device.store)];
   const ofMe = (isTrust: boolean): EncodedValues =>
     Object.fromEntries(Object.entries(saved[ME] ?? {}).filter(([one]) => one.startsWith(TRUST) === isTrust));
@@ -104,6 +104,16 @@ export async function makeBackup(
   const data = await encryptBackup(payloadOf(content), words);
   device.store.writeMeta(LAST_BACKUP_KEY, encodePayload(device.nowMs));
   return { words, data, leftOut, unseen: said };
+}
+
+/** The devices that are members of a group that an app sees. */
+function devicesIn(saved: BackupContent['saved'], our: PeerId): readonly PeerId[] {
+  const devices = groupsIn(saved[GROUPS]).flatMap(([, group]) => {
+    const statements = (dataIn(saved[topicOf(group)]?.[MEMBERSHIP_LOG_KEY]) ?? []) as readonly Uint8Array[];
+    const log = membersOf(group, our, statements);
+    return [...log.members.keys()].filter((device) => log.isIn(device));
+  });
+  return [...new Set(devices)];
 }
 
 async function loadRules(saved: BackupContent['saved']): Promise<void> {
