@@ -326,7 +326,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
   /**
    * Gives a person another role. The owner names and demotes admins. The owner and admins make members readers, and
    * readers members. A new reader's messages that this device has not seen stop counting for everybody.
-   * @param options.now as for {@link remove}, when it makes a reader
+   * @param options.now as for {@link remove}, if offline members may have seen more of a new reader, or a change of
+   *   roles by another device of yours
    * @throws HearsayError `HEARSAY_NOT_SUPPORTED` in a group of protocol v1 or v2, `HEARSAY_REFUSED` if your role does
    *   not allow it, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`, and with `now: false` `HEARSAY_UNREACHABLE`
    */
@@ -337,14 +338,14 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * As the owner, chooses who may invite. Links of those who lose the right let nobody in. Throws as {@link setRole}
    * does.
    */
-  setInviters(inviters: Inviters): Promise<void>;
+  setInviters(inviters: Inviters, options?: { readonly now?: boolean }): Promise<void>;
   /** As the owner, makes this person the owner, for good. You become an admin. Throws as {@link setRole} does. */
-  handOver(id: PeerId): Promise<void>;
+  handOver(id: PeerId, options?: { readonly now?: boolean }): Promise<void>;
   /**
    * Proposes you as the owner, for a group whose owner is lost. Your devices follow you at once, and every other user
    * decides with {@link follow}. Throws as {@link setRole} does.
    */
-  takeOver(): Promise<void>;
+  takeOver(options?: { readonly now?: boolean }): Promise<void>;
   /** The people who are proposed as the owner. Ask your user about each. {@link people$} emits when they change. */
   readonly proposals: readonly Proposal[];
   /**
@@ -376,7 +377,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * start. If nobody is online, the node delivers the goodbye and your last messages later. When your last device
    * leaves, your backups lose the group, too.
    * @param options.everywhere with all your devices and backups, also those that are off. That removes them
-   * @param options.now as for {@link remove}, if other devices are removed
+   * @param options.now as for {@link remove}, if other devices are removed or you name a `successor`
    * @param options.successor for the owner: the id of the next owner. Without one, the group has no owner once the
    *   owner's last device has left, until somebody calls {@link takeOver}
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is out and others of yours are in.

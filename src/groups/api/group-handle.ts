@@ -106,9 +106,9 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly uninvite: Group['uninvite'] = (link) => this.#call((calls) => calls.uninvite(link));
   readonly remove: Group['remove'] = (id, options) => this.#call((calls) => calls.remove(id, options));
   readonly setRole: Group['setRole'] = async (...given) => (await this.#roles()).setRole(...given);
-  readonly setInviters: Group['setInviters'] = async (who) => (await this.#roles()).setInviters(who);
-  readonly handOver: Group['handOver'] = async (id) => (await this.#roles()).handOver(id);
-  readonly takeOver: Group['takeOver'] = async () => (await this.#roles()).takeOver();
+  readonly setInviters: Group['setInviters'] = async (...given) => (await this.#roles()).setInviters(...given);
+  readonly handOver: Group['handOver'] = async (...given) => (await this.#roles()).handOver(...given);
+  readonly takeOver: Group['takeOver'] = async (...given) => (await this.#roles()).takeOver(...given);
   readonly follow: Group['follow'] = async (id) => (await this.#roles()).follow(id);
   readonly renew: Group['renew'] = () => this.#call((calls) => calls.renew());
   readonly upgrade: Group['upgrade'] = () => this.#call((calls) => calls.upgrade());

@@ -44,6 +44,8 @@ export class Departures {
   readonly #group: DeparturesHost;
   readonly #port: HandlePort;
   #online: ReadonlySet<PeerId> = new Set();
+  /** The wait for links to the user's other devices. It happens once, since some of them may be off for good. */
+  #linking: Promise<unknown> | undefined;
 
   constructor(group: DeparturesHost, port: HandlePort) {
     [this.#group, this.#port] = [group, port];
@@ -97,8 +99,24 @@ export class Departures {
   }
 
   /**
-   * Makes a round trip to the devices that are about to be removed or to get another role, to fetch their latest
-   * messages and statements: no anti-entropy summary announces a broadcast that is still in flight. Their latest
+   * Catches up with the members and with the user's other devices, before a change of roles. A charter or a succession
+   * lists all admins and the invite policy, so it would undo a change by those devices that this one has not seen.
+   * @throws HearsayError `HEARSAY_UNREACHABLE` unless `isUrgent`, if offline members may have seen such a change
+   */
+  async catchUpOnRoles(isUrgent: boolean): Promise<void> {
+    const [group, { our }] = [this.#group, this.#port];
+    const siblings = this.devicesWith([our]).filter((one) => one !== our && !group.shell!.members.isSpare(one));
+    if (siblings.length === 0) return void (await this.unheard([], true));
+    const linked$ = group.online$.pipe(filter((online) => [our, ...siblings].every((one) => online.has(one))));
+    await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
+    const unheard = await this.unheard(siblings, isUrgent);
+    if (unheard.length === 0 || isUrgent) return;
+    throw unheardError(group.name, unheard, 'Changes of roles by your other devices', 'could be undone');
+  }
+
+  /**
+   * Makes a round trip to the devices that are about to be removed or to get another role, or to the user's own, to
+   * fetch their messages and statements: no summary announces a broadcast that is still in flight. Their latest
    * statements are announced ahead of the answer. A device that does not answer only delays the caller.
    */
   async #poll(devices: readonly PeerId[]): Promise<void> {
@@ -154,11 +172,12 @@ export class Departures {
     // Check the rights before `port.leaves` records the leave, or a refused call would hide the group on the user's
     // other devices.
     if (isIn() || successor) await group.command(expectAllowed);
+    if (successor) await this.catchUpOnRoles(isUrgent);
     const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
     const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
     // Catching up may have changed the devices and the roles.
-    if (isIn() && devicesNow().length > 1) await group.command(expectAllowed);
+    if (successor || (isIn() && devicesNow().length > 1)) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => {
@@ -209,10 +228,15 @@ export class Departures {
  * The error for a removal while members are offline.
  * @param people names of the members who may have messages or grants that the removal would delete
  */
-function unheardError(name: string, people: readonly string[]): HearsayError {
+function unheardError(
+  name: string,
+  people: readonly string[],
+  unseen: string = 'Messages and invites of the removed devices',
+  fate: string = 'would be deleted',
+): HearsayError {
   return new HearsayError('HEARSAY_UNREACHABLE', {
     field: 'id',
-    message: `Not everybody in "${name}" is online: ${people.join(', ')}. Messages and invites of the removed devices that only they have seen would be deleted. Try again later, or go ahead all the same with { now: true }.`,
+    message: `Not everybody in "${name}" is online: ${people.join(', ')}. ${unseen} that only they have seen ${fate}. Try again later, or go ahead all the same with { now: true }.`,
     value: people,
   });
 }

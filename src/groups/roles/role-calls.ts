@@ -3,13 +3,16 @@ import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { Group, GroupEvent, Inviters } from '../group.ts';
+import type { Group, GroupEvent } from '../group.ts';
 import type { RoleEnforcement } from './role-enforcement.ts';
 import { RoleChangeSigner } from './role-change-signer.ts';
 
 /** The methods and fields of a group's handle that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
-  departures(): Promise<{ unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> }>;
+  departures(): Promise<{
+    unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]>;
+    catchUpOnRoles(isUrgent: boolean): Promise<void>;
+  }>;
   command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
   warn(event: GroupEvent): void;
 }
@@ -28,33 +31,38 @@ export class RoleCalls {
     const id = peerId(given);
     expect(ROLES.includes(role), 'role', 'to be admin, member or reader. To name an owner, call handOver()', role);
     const { now } = flagsOf(options, { now: true });
-    await this.#catchUp();
+    await this.#prepare(options);
     await this.#command((roles) => roles.expectToSet(id, role));
     if (role === 'reader') await this.#catchUpOn(id, now);
     else if (role === 'member') await this.#catchUp(this.#group.people.find((one) => one.id === id)?.devices);
     await this.#command((roles) => roles.setRole(id, role));
   }
 
-  async setInviters(inviters: Inviters): Promise<void> {
+  async setInviters(...[inviters, options]: Parameters<Group['setInviters']>): Promise<void> {
     expect(INVITERS.includes(inviters), 'inviters', 'to be members or admins', inviters);
-    await this.#catchUp();
+    await this.#prepare(options);
     await this.#command((roles) => roles.setInviters(inviters));
   }
 
-  async handOver(given: PeerId): Promise<void> {
+  async handOver(...[given, options]: Parameters<Group['handOver']>): Promise<void> {
     const id = peerId(given);
-    await this.#catchUp();
+    await this.#prepare(options);
     await this.#command((roles) => roles.setRole(id, 'owner'));
   }
 
-  async takeOver(): Promise<void> {
-    await this.#catchUp();
+  async takeOver(...[options]: Parameters<Group['takeOver']>): Promise<void> {
+    await this.#prepare(options);
     await this.#command((roles) => roles.takeOver());
   }
 
   async follow(given: PeerId): Promise<void> {
     const id = peerId(given);
     await this.#command((roles) => roles.follow(id));
+  }
+
+  async #prepare(options: { readonly now?: boolean } | undefined): Promise<void> {
+    const { now } = flagsOf(options, { now: true });
+    await (await this.#group.departures()).catchUpOnRoles(now);
   }
 
   /**

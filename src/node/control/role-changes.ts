@@ -52,7 +52,7 @@ export function leaveGroup(group: Group, everywhere: boolean, successor: string 
 async function perform(group: Group, change: RoleChange): Promise<void> {
   switch (change.type) {
     case 'role':
-      return group.setRole(peerId(change.person), change.role, { now: change.now });
+      return group.setRole(peerId(change.person), change.role, { now: change.now || change.role !== 'reader' });
     case 'inviters':
       return group.setInviters(change.inviters);
     case 'hand-over':

@@ -1,5 +1,5 @@
 /** Admins, the right to invite, handing over and taking over, on whole nodes. */
-import { expect, jest, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { RoleStatements } from '../../../src/groups/membership/v3/role-statements.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
@@ -310,4 +310,51 @@ test('a person is back if the admin who removed them had been demoted, and those
   await dan.say('welcome back');
   await cat.say('thanks');
   for (const one of [ann, cat, dan]) expect(one.texts).toEqual(['welcome back', 'thanks']);
+});
+
+type Call = (phone: Device, heir: Device, options?: { now: boolean }) => Promise<void>;
+
+describe.each<[string, Call]>([
+  ['handOver', ({ trip }, { id }, options) => trip.handOver(id, options)],
+  ['leave with a successor', ({ trip }, { id }, options) => trip.leave({ successor: id, ...options })],
+  ['setInviters', ({ trip }, _, options) => trip.setInviters('admins', options)],
+  ['setRole', ({ trip }, { id }, options) => trip.setRole(id, 'admin', options)],
+])("%s on the owner's phone", (_, call) => {
+  async function withPhone() {
+    const world = new Timed();
+    const [laptop, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
+    const phone = await laptop.link();
+    await world.settle();
+    return { world, laptop, phone, bob, cat };
+  }
+
+  test('keeps an admin whom the laptop has named a moment ago', async () => {
+    const { world, laptop, phone, bob, cat } = await withPhone();
+    const promotion = laptop.trip.setRole(bob.id, 'admin');
+    await done(world, promotion.then(() => call(phone, cat)));
+    expect(rolesAt(cat)).toContain('Bob: admin');
+  });
+
+  test('keeps an admin whom the laptop named before the phone started', async () => {
+    const { world, laptop, phone, bob, cat } = await withPhone();
+    await phone.stop();
+    await done(world, laptop.trip.setRole(bob.id, 'admin'));
+    await phone.start();
+    await done(world, call(phone, cat));
+    expect(rolesAt(cat)).toContain('Bob: admin');
+  });
+
+  test('is refused with now: false while the laptop and a member are offline, and otherwise goes ahead', async () => {
+    const { world, laptop, phone, bob, cat } = await withPhone();
+    await stopAll(laptop, bob);
+    await world.settle();
+    const state = () => `${rolesAt(cat)}, ${cat.trip.inviters}`;
+    const before = state();
+    const careful = world.until(call(phone, cat, { now: false }));
+    await expect(careful).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value: ['Bob'] });
+    await world.settle();
+    expect(state()).toBe(before);
+    await done(world, call(phone, cat));
+    expect(state()).not.toBe(before);
+  });
 });
