@@ -36,10 +36,8 @@ export interface NodeOnDisk {
   readonly limits: NodeLimits;
   /** The directory that has the files of the node's groups. `undefined` if its database came without one. */
   readonly dir?: string | undefined;
-  /** The addresses at which peers can dial the node, if it runs. */
-  readonly addresses?: readonly string[];
-  /** If the node runs: the addresses in its book at which it would dial a peer, best first. */
-  readonly peers?: { bookedAt(peer: PeerId): readonly string[] };
+  /** If the node runs: its own addresses, and those in its book at which it would dial a peer. */
+  readonly peers?: { readonly addresses: readonly string[]; bookedAt(peer: PeerId): readonly string[] };
   /** The current time, in ms since 1970. */
   readonly nowMs: number;
 }
@@ -182,7 +180,7 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
  * @param reader the device that will use the book
  */
 export async function readAddressBook(
-  { store, identity, limits, addresses = [], peers, nowMs }: NodeOnDisk,
+  { store, identity, limits, peers, nowMs }: NodeOnDisk,
   friends: readonly Friend[],
   members: readonly PeerId[],
   reader: PeerId,
@@ -200,7 +198,7 @@ export async function readAddressBook(
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
   const ofMembers = members.map((id) => [id, (peers?.bookedAt(id) ?? []).filter((one) => isSafe(id, one))] as const);
-  for (const [id, known] of [...ofMembers, ...places, [identity.id, addresses] as const])
+  for (const [id, known] of [...ofMembers, ...places, [identity.id, peers?.addresses ?? []] as const])
     for (const address of [...known].reverse()) book.worked(id, address, nowMs);
   return book.toBytes();
 }
