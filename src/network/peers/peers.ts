@@ -398,13 +398,8 @@ export class Peers {
   }
 
   /** Where this node would dial a peer, best first. */
-  addressesOf(peer: PeerId): readonly string[] {
-    return [...new Set([...this.#addresses.of(peer), ...(this.#addressHints.get(peer) ?? [])])];
-  }
-
-  /** Like {@link addressesOf}, without the unsigned hints. */
-  bookedAt(peer: PeerId): readonly string[] {
-    return this.#addresses.of(peer);
+  addressesOf(peer: PeerId, hints: readonly string[] = this.#addressHints.get(peer) ?? []): readonly string[] {
+    return [...new Set([...this.#addresses.of(peer), ...hints])];
   }
 
   /** The signed address record of a peer. */

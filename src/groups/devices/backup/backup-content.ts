@@ -36,8 +36,8 @@ export interface NodeOnDisk {
   readonly limits: NodeLimits;
   /** The directory that has the files of the node's groups. `undefined` if its database came without one. */
   readonly dir?: string | undefined;
-  /** If the node runs: its own addresses, and those in its book at which it would dial a peer. */
-  readonly peers?: { readonly addresses: readonly string[]; bookedAt(peer: PeerId): readonly string[] };
+  /** If the node runs: its own addresses, and those at which it would dial a peer. */
+  readonly peers?: { readonly addresses: readonly string[]; addressesOf(peer: PeerId, hints: readonly string[]): readonly string[] };
   /** The current time, in ms since 1970. */
   readonly nowMs: number;
 }
@@ -197,7 +197,8 @@ export async function readAddressBook(
   const places = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
-  const ofMembers = members.map((id) => [id, (peers?.bookedAt(id) ?? []).filter((one) => isSafe(id, one))] as const);
+  // Without the hints, which no signature covers and the book has not filtered.
+  const ofMembers = members.map((id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const);
   for (const [id, known] of [...ofMembers, ...places, [identity.id, peers?.addresses ?? []] as const])
     for (const address of [...known].reverse()) book.worked(id, address, nowMs);
   return book.toBytes();
