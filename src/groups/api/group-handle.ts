@@ -105,11 +105,11 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly placesLeft: Group['placesLeft'] = (link) => this.#port.invites.placesLeft(link);
   readonly uninvite: Group['uninvite'] = (link) => this.#call((calls) => calls.uninvite(link));
   readonly remove: Group['remove'] = (id, options) => this.#call((calls) => calls.remove(id, options));
-  readonly setRole: Group['setRole'] = async (...given) => (await this.#roles()).setRole(...given);
-  readonly setInviters: Group['setInviters'] = async (...given) => (await this.#roles()).setInviters(...given);
-  readonly handOver: Group['handOver'] = async (...given) => (await this.#roles()).handOver(...given);
-  readonly takeOver: Group['takeOver'] = async (...given) => (await this.#roles()).takeOver(...given);
-  readonly follow: Group['follow'] = async (id) => (await this.#roles()).follow(id);
+  readonly setRole: Group['setRole'] = (...given) => this.#roles((calls) => calls.setRole(...given));
+  readonly setInviters: Group['setInviters'] = (...given) => this.#roles((calls) => calls.setInviters(...given));
+  readonly handOver: Group['handOver'] = (...given) => this.#roles((calls) => calls.handOver(...given));
+  readonly takeOver: Group['takeOver'] = (...given) => this.#roles((calls) => calls.takeOver(...given));
+  readonly follow: Group['follow'] = (id) => this.#roles((calls) => calls.follow(id));
   readonly renew: Group['renew'] = () => this.#call((calls) => calls.renew());
   readonly upgrade: Group['upgrade'] = () => this.#call((calls) => calls.upgrade());
   readonly leave: Group['leave'] = (options) => this.#closing.leave(options);
@@ -209,10 +209,10 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return run(new code.MembershipCalls(this, this.#port, this.#reported));
   }
 
-  async #roles(): Promise<RoleCalls> {
+  async #roles(run: (calls: RoleCalls) => Promise<void>): Promise<void> {
     await this.admitted();
     if (this.protocol.roles === undefined) throw this.refusal('no-roles');
-    return new (await loadRareCalls()).RoleCalls(this);
+    return run(new (await loadRareCalls()).RoleCalls(this));
   }
 
   get isClosed(): boolean {

@@ -331,7 +331,10 @@ describe.each<[string, Call]>([
   test('keeps an admin whom the laptop has named a moment ago', async () => {
     const { world, laptop, phone, bob, cat } = await withPhone();
     const promotion = laptop.trip.setRole(bob.id, 'admin');
-    await done(world, promotion.then(() => call(phone, cat)));
+    await done(
+      world,
+      promotion.then(() => call(phone, cat)),
+    );
     expect(rolesAt(cat)).toContain('Bob: admin');
   });
 

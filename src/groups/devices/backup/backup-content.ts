@@ -37,7 +37,10 @@ export interface NodeOnDisk {
   /** The directory that has the files of the node's groups. `undefined` if its database came without one. */
   readonly dir?: string | undefined;
   /** If the node runs: its own addresses, and those at which it would dial a peer. */
-  readonly peers?: { readonly addresses: readonly string[]; addressesOf(peer: PeerId, hints: readonly string[]): readonly string[] };
+  readonly peers?: {
+    readonly addresses: readonly string[];
+    addressesOf(peer: PeerId, hints: readonly string[]): readonly string[];
+  };
   /** The current time, in ms since 1970. */
   readonly nowMs: number;
 }
@@ -198,7 +201,9 @@ export async function readAddressBook(
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
   // Without the hints, which no signature covers and the book has not filtered.
-  const ofMembers = members.map((id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const);
+  const ofMembers = members.map(
+    (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
+  );
   for (const [id, known] of [...ofMembers, ...places, [identity.id, peers?.addresses ?? []] as const])
     for (const address of [...known].reverse()) book.worked(id, address, nowMs);
   return book.toBytes();
