@@ -22,7 +22,8 @@ const ELSEWHERE = {
     'Messages that a device repairs after it ran on an old copy of its directory':
       'groups/messages/fork-repair.ts MAX_COMPARED',
     'Schemas that look alike and share one object of a group': 'groups/api/schema-facades.ts MAX_SCHEMAS',
-    'Groups that were left offline, and whose goodbye waits': 'groups/invites/group-registry-agent.ts MAX_PENDING_LEAVES',
+    'Groups that were left offline, and whose goodbye waits':
+      'groups/invites/group-registry-agent.ts MAX_PENDING_LEAVES',
     'Groups that were left, and whose goodbye a device remembers': 'groups/invites/group-registry-agent.ts MAX_PASTS',
     'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
     'One value in a document. A larger one stays on its device.': 'integrations/yjs/shared-document.ts MAX_VALUE_BYTES',
@@ -33,15 +34,18 @@ const ELSEWHERE = {
     'Admissions on record, including ended ones, up to which a node invites':
       'groups/membership/v3/evaluation.ts MAX_GRANTS / 2',
     'Admissions on record that members count': 'groups/membership/v3/evaluation.ts MAX_GRANTS',
-    'Admissions of other people that one device has on record': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.add',
+    'Admissions of other people that one device has on record':
+      'groups/membership/v3/per-person-evaluation.ts QUOTAS.add',
     'Own devices and backups that one device admits': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.claim / 2',
     'Devices and backups of one person on record, up to which a node links more':
       'groups/membership/v3/evaluation.ts MAX_CLAIMS / 2',
     'Devices and backups of one person on record that members count': 'groups/membership/v3/evaluation.ts MAX_CLAIMS',
     'Removals that one device has on record. Leaving needs none.':
       'groups/membership/v3/per-person-evaluation.ts QUOTAS.remove',
-    'Demotions to reader that one device has on record': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.restrict',
-    'Promotions from reader that one device has on record': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.release',
+    'Demotions to reader that one device has on record':
+      'groups/membership/v3/per-person-evaluation.ts QUOTAS.restrict',
+    'Promotions from reader that one device has on record':
+      'groups/membership/v3/per-person-evaluation.ts QUOTAS.release',
     'Void messages of all readers': 'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
     'Bytes of void messages, and of void app entries, each': 'groups/roles/void-quota.ts MAX_VOID_BYTES',
     'Former members of one inviter whose messages stay':
@@ -57,12 +61,15 @@ const ELSEWHERE = {
       'groups/membership/statement-types.ts MAX_PER_GRANT',
   },
   'Apps in a group': {
-    'Share of `maxSavedBytes` up to which the apps of a device write': 'groups/messages/app-entry-manager.ts WRITE_SHARE',
+    'Share of `maxSavedBytes` up to which the apps of a device write':
+      'groups/messages/app-entry-manager.ts WRITE_SHARE',
     'Share of `maxSavedBytes` up to which it stores the app messages of others':
       'groups/messages/app-entry-manager.ts STORE_SHARE',
     'Share of the quota for writing at which apps get `nearly-full`': 'node/in-group/log-status.ts NEARLY_FULL_SHARE',
-    "Overhead of an app's data, within the size of one message": 'node/in-group/app-message-codec.ts ENTRY_OVERHEAD_BYTES',
-    'Content of revoked messages that a device retains for agents': 'groups/messages/app-entry-manager.ts MAX_REVOKED_BYTES',
+    "Overhead of an app's data, within the size of one message":
+      'node/in-group/app-message-codec.ts ENTRY_OVERHEAD_BYTES',
+    'Content of revoked messages that a device retains for agents':
+      'groups/messages/app-entry-manager.ts MAX_REVOKED_BYTES',
     "Gaps in one author's app messages that a device tracks": 'groups/messages/app-log.ts MAX_HOLES',
     'Gaps in one request': 'groups/messages/app-entry-manager.ts MAX_ASKED',
   },
@@ -96,7 +103,8 @@ const ELSEWHERE = {
     'Size of a file name': 'groups/files/attachment.ts MAX_NAME_BYTES',
     'Members from which a file loads at once': 'groups/files/download-scheduler.ts MAX_SOURCES',
     'Your files in one backup': 'groups/attachments/backed-up-files.ts MAX_BACKUP_BYTES',
-    'Taken-back attachments of a group that `send` still refuses': 'groups/attachments/file-garbage-collector.ts MAX_SPENT',
+    'Taken-back attachments of a group that `send` still refuses':
+      'groups/attachments/file-garbage-collector.ts MAX_SPENT',
   },
   Gossip: {
     'Hops of a message': 'base/limits.ts MAX_HOPS',
@@ -104,7 +112,8 @@ const ELSEWHERE = {
     'Subscribers that an app recognises as returning': 'wrapper/saved/known-subscribers.ts MAX_KNOWN_SUBSCRIBERS',
     'Messages in the log of one app, which its node can still forward':
       'runtime/host/rumors/agent-rumors.ts MAX_RUMORS',
-    'Share of that log for older messages that offline friends are missing': 'runtime/exchange/rumor-log.ts RETAINED_SHARE',
+    'Share of that log for older messages that offline friends are missing':
+      'runtime/exchange/rumor-log.ts RETAINED_SHARE',
     'Time for which messages wait for an offline friend': 'runtime/exchange/topic-peers.ts RETENTION_SECONDS',
     'Age of the messages that a newcomer gets, where `tell` is `anybody`':
       'runtime/exchange/rumor-sender.ts RECENT_SECONDS',
@@ -143,7 +152,8 @@ const ELSEWHERE = {
     'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
     'Keepers of departed members that a device still has to read': 'groups/keepers/client/former-keepers.ts MAX_FORMER',
-    "Members that hold a device's documents without opening them": 'groups/keepers/client/keeper-selection.ts MAX_MEMBERS',
+    "Members that hold a device's documents without opening them":
+      'groups/keepers/client/keeper-selection.ts MAX_MEMBERS',
     'Documents of other members that a device holds without opening them':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Traffic for the redactions of one group at one keeper, in a burst':

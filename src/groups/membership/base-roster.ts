@@ -10,7 +10,15 @@ import type { Member } from './membership-log.ts';
 import { lastOf, personAt } from './membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from './membership-state.ts';
 import { byAge } from './statement-types.ts';
-import type { Add, Agreement, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from './statement-types.ts';
+import type {
+  Add,
+  Agreement,
+  NewSecret,
+  ProfileStatement,
+  Removal,
+  SignedStatement,
+  Statement,
+} from './statement-types.ts';
 
 interface Profiles {
   /** The newest profile of each device. */

@@ -1,7 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
-import type { LinkEffect, LinkInput, LinkLimits, LinkNeed } from '../../../src/transport/link-core/inputs-and-effects.ts';
+import type {
+  LinkEffect,
+  LinkInput,
+  LinkLimits,
+  LinkNeed,
+} from '../../../src/transport/link-core/inputs-and-effects.ts';
 import { LinkCore } from '../../../src/transport/link-core/link-core.ts';
 
 const self = '5'.repeat(64) as PeerId;

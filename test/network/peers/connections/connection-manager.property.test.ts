@@ -3,7 +3,10 @@ import { test } from '@jest/globals';
 import * as fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../src/base/limits.ts';
-import type { ConnectionEffect, ConnectionInput } from '../../../../src/network/peers/connections/connection-manager-types.ts';
+import type {
+  ConnectionEffect,
+  ConnectionInput,
+} from '../../../../src/network/peers/connections/connection-manager-types.ts';
 import { ConnectionManager } from '../../../../src/network/peers/connections/connection-manager.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 
