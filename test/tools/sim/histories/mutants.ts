@@ -104,8 +104,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change(
         'groups/keepers/server/mailboxes.ts',
-        '  /** Only the receiver',
-        'tidy(nowMs) { return [...this.#items.values()].filter(({ atMs }) => atMs + 30 * 864e5 < nowMs).map((one) => this.#drop(one)); }\n/** Only the receiver',
+        'export class Mailboxes {',
+        'export class Mailboxes { tidy(nowMs) { return [...this.#items.values()].filter(({ atMs }) => atMs + 30 * 864e5 < nowMs).map((one) => this.#drop(one)); }',
       ),
       change(
         'groups/keepers/server/keeper-agent.ts',
