@@ -164,6 +164,7 @@ export class Departures {
       const isLast = all.every((device) => device === our || group.shell!.members.isSpare(device));
       return isEverywhere || isLast ? all : [our];
     };
+    const removesOthers = (): boolean => isIn() && devicesNow().length > 1;
     const expectAllowed = ({ membership, roles }: GroupCore): void => {
       membership.expectRemovable(devicesNow());
       if (successor) new RoleChangeSigner(roles!).expectSuccessor(successor);
@@ -174,10 +175,10 @@ export class Departures {
     if (isIn() || successor) await group.command(expectAllowed);
     if (successor) await this.catchUpOnRoles(isUrgent);
     const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
-    const unheard = isIn() && devicesNow().length > 1 ? await this.unheard(siblings, false) : [];
+    const unheard = removesOthers() ? await this.unheard(siblings, false) : [];
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
     // Catching up may have changed the devices and the roles.
-    if (successor || (isIn() && devicesNow().length > 1)) await group.command(expectAllowed);
+    if (successor || removesOthers()) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => {
