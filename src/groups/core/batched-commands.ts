@@ -9,27 +9,27 @@ const MAX_BATCH = 1_024;
 
 type Run = (core: GroupCore) => void;
 /** Called without arguments once an event is on disk, or with the reason why it was refused or failed. */
-export type CommitCallback = (refused?: string, error?: Error) => void;
+export type CommandAnswer = (refused?: string, error?: Error) => void;
 
 export interface BatchedCommandsPort {
   /**
    * Runs an event for `count` commands.
    * @returns `false` if the event failed before its commit. Then `answer` is not called
    */
-  tryAll(run: Run, answer: CommitCallback, count: number): boolean;
-  runOne(run: Run, answer: CommitCallback): void;
+  tryAll(run: Run, answer: CommandAnswer, count: number): boolean;
+  runOne(run: Run, answer: CommandAnswer): void;
 }
 
 export class BatchedCommands {
   readonly #port: BatchedCommandsPort;
-  #waiting: { readonly run: Run; readonly answer: CommitCallback }[] = [];
+  #waiting: { readonly run: Run; readonly answer: CommandAnswer }[] = [];
 
   constructor(port: BatchedCommandsPort) {
     this.#port = port;
   }
 
   /** Queues a command for the next batch. @param run may run twice, and only its last run counts */
-  add(run: Run, answer: CommitCallback): void {
+  add(run: Run, answer: CommandAnswer): void {
     const count = this.#waiting.push({ run, answer });
     if (count === 1) queueMicrotask(() => this.flush());
     else if (count === MAX_BATCH) this.flush();
@@ -41,7 +41,7 @@ export class BatchedCommands {
     if (all.length === 0) return;
     this.#waiting = [];
     const runAll: Run = (core) => all.forEach(({ run }) => run(core));
-    const answerAll: CommitCallback = (...outcome) => all.forEach(({ answer }) => answer(...outcome));
+    const answerAll: CommandAnswer = (...outcome) => all.forEach(({ answer }) => answer(...outcome));
     if (all.length > 1 && this.#port.tryAll(runAll, answerAll, all.length)) return;
     for (const { run, answer } of all) this.#port.runOne(run, answer);
   }

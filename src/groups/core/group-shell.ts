@@ -18,7 +18,7 @@ import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime
 import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
 import type { AppEntryManager } from '../messages/app-entry-manager.ts';
 import { BatchedCommands } from './batched-commands.ts';
-import type { CommitCallback } from './batched-commands.ts';
+import type { CommandAnswer } from './batched-commands.ts';
 import { isBelow, topicOf, versionOf } from '../keys/credentials.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
@@ -212,7 +212,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
    */
   command(run: (core: GroupCore) => void, isBatched: boolean = false): Promise<void> {
     return new Promise((resolve, reject) => {
-      const answer: CommitCallback = (refused, error) =>
+      const answer: CommandAnswer = (refused, error) =>
         refused === undefined ? resolve() : reject(error ?? this.#refusal(refused));
       this.#values.ready(() => (isBatched ? this.#batched.add(run, answer) : this.#runEvent(run, answer)));
     });
@@ -412,7 +412,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   receivedReceipt(from: PeerId, content: Uint8Array): void {
     // If the event fails, the neighbour is not told. It gets a new `hello` instead, which fetches its version vector,
     // and that vector replaces the lost receipt.
-    const answer: CommitCallback = (refused) => refused !== undefined && this.#core.refused(from);
+    const answer: CommandAnswer = (refused) => refused !== undefined && this.#core.refused(from);
     this.#runEvent((core) => core.receiveReceipt(from, dataIn(content)), answer);
   }
 
@@ -422,7 +422,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
     // The sender does not learn the real reason for a refusal.
-    const done: CommitCallback = (refused) => answer(refused && 'forbidden');
+    const done: CommandAnswer = (refused) => answer(refused && 'forbidden');
     this.#runEvent((core) => core.received(from, sealed), done, true);
   }
 
@@ -461,7 +461,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /** Runs one event, after the batched commands. @param isTaking true if the event stores messages of others */
-  #runEvent(run: (core: GroupCore) => void, answer: CommitCallback = () => undefined, isTaking = false): void {
+  #runEvent(run: (core: GroupCore) => void, answer: CommandAnswer = () => undefined, isTaking = false): void {
     this.#batched.flush();
     const failure = this.#tryEvent(run, answer, 1, isTaking);
     if (failure !== undefined) answer(...failure);
@@ -474,10 +474,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
    */
   #tryEvent(
     run: (core: GroupCore) => void,
-    answer: CommitCallback,
+    answer: CommandAnswer,
     count: number,
     isTaking = false,
-  ): Parameters<CommitCallback> | undefined {
+  ): Parameters<CommandAnswer> | undefined {
     let hasBegun = false;
     try {
       this.#values.expectRoom(count);
