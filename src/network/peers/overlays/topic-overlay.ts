@@ -324,11 +324,14 @@ export class TopicOverlay {
     return lost.length === 0 && isAny ? known : lost;
   }
 
-  /** The members in the topic's address book. First removes those for which no address is known any more. */
+  /**
+   * The members in the topic's address book that can be dialled. Removes the others from the book, except neighbours:
+   * after this node has slept, a neighbour's renewed address record may be about to arrive.
+   */
   #known(): OverlayContact[] {
-    const { book } = this.#port;
-    book.retain((peer) => this.#port.isDialable(peer));
-    return book.entries.map(({ peer }) => this.#port.contactOf(peer));
+    const { book, isDialable, contactOf } = this.#port;
+    book.retain((peer) => isDialable(peer) || this.#core.isNeighbor(peer));
+    return book.entries.flatMap(({ peer }) => (isDialable(peer) ? contactOf(peer) : []));
   }
 
   #after(delayMs: number, run: () => void): void {

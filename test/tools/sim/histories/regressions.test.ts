@@ -520,3 +520,25 @@ test('a creator who was removed and is invited again uses no message number twic
     ['send', { by: 'Ann', group: 'trip', n: 4 }],
     ['send', { by: 'Ann', group: 'trip', n: 5 }, 300],
   ]));
+
+test('a neighbour whose address record expires while the node sleeps stays a known member', () =>
+  expectToHold(101420, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['link', { by: 'Cat', device: 'Cat2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat2', anyMember: true }],
+    ['lose', { by: 'Cat', device: 'Cat2', now: false }],
+    ['absence', { visitors: [], everyDays: 26, times: 1 }],
+    ['start', { device: 'Bob' }],
+    ['start', { device: 'Cat' }],
+    ['join', { by: 'Cat', group: 'trip', who: 'Bob', as: 'home', anyMember: true }],
+    ['start', { device: 'Cat2' }, 1000],
+    ['start', { device: 'Ann' }, 3000],
+    ['destroy', { device: 'Cat' }],
+    ['sleep', { hours: 192 }],
+    ['close', { by: 'Bob', group: 'home', opensAgain: true }],
+    ['upgrade', { by: 'Bob', group: 'home' }],
+    ['settle', { n: 100000 }],
+  ]));
