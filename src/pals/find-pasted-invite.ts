@@ -13,8 +13,8 @@ const MAX_LINKS = 16;
 /** Builds a pattern that allows whitespace after each character, since a line may break even inside a link's prefix. */
 const spaced = (text: string): string => [...text].map((character) => `[${character}]\\s*`).join('');
 /**
- * Matches an invite link. The value of its parameter `i` is captured in a lookahead, since that capture may run into
- * the prefix of the next link.
+ * Matches an invite link, `hearsay:invite?v=<version>&i=<signed invite>`. The signed invite is captured in a lookahead,
+ * which consumes no text, since the capture may run on into the prefix of the next link.
  */
 const LINK = /* @__PURE__ */ new RegExp(
   `${spaced('hearsay:invite?')}(?:${spaced('v=')}((?:\\d\\s*){1,4})${spaced('&i=')}(?=([\\w\\s-]*)(&?)))?`,
@@ -24,7 +24,10 @@ const LINK = /* @__PURE__ */ new RegExp(
 export interface FoundLink {
   /** The invite link's format version, or 0 if the link is cut off before its parameter `i`. */
   readonly version: number;
-  /** The texts that may be the link's parameter `i`, shortest first. Only the signature tells which one is right. */
+  /**
+   * The texts that may be the signed invite (the link's query parameter `i`), shortest first. There are several because
+   * it is unclear where a pasted link ends. Only the signature tells which one is right.
+   */
   readonly candidates: Iterable<string>;
 }
 
@@ -41,7 +44,8 @@ export function findLinks(pasted: unknown): readonly FoundLink[] {
 
 function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
-  // Invite links with another parameter after `i` are not supported, so the value of `i` cannot end at an `&`.
+  // The signed invite is the last query parameter of a supported link, so a word that runs into an `&` is not part of
+  // it.
   if (parameter === '&') words.pop();
   return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }

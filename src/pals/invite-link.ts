@@ -173,7 +173,7 @@ function readSigned(link: unknown): z.infer<typeof body> {
 }
 
 /**
- * Decodes the `i` parameter of an invite link, and verifies it.
+ * Decodes and verifies the signed invite that a link carries in its query parameter `i`.
  * @returns `undefined` unless `text` is exactly a signature and the body that it signs
  */
 function verified(version: number, text: string): z.infer<typeof body> | undefined {

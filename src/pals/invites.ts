@@ -35,7 +35,11 @@ export interface InvitePort {
    * @throws HearsayError `HEARSAY_UNREACHABLE`, `HEARSAY_HANDSHAKE_FAILED`, `HEARSAY_CLOCK_SKEW`, `HEARSAY_REFUSED`
    */
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
-  /** Resolves once both sides have answered each other's subscriptions. @throws HearsayError `HEARSAY_TIMEOUT` */
+  /**
+   * Resolves once this node and the peer have answered each other's pending subscriptions, so that their apps can
+   * exchange messages.
+   * @throws HearsayError `HEARSAY_TIMEOUT`
+   */
   barrier(peer: PeerId): Promise<void>;
 }
 
@@ -123,7 +127,10 @@ export class Invites {
     return expiresMs > this.port.now() ? Math.max(0, people - by.length) : 0;
   }
 
-  /** Revokes invites, as `node.pals.uninvite` describes. @param others selects the invites if `link` is `undefined` */
+  /**
+   * Revokes the invite of `link`, so that nobody can redeem it any more. Without a link, revokes all invites that match
+   * the filter `others`.
+   */
   async revoke(link: string | undefined, others: InviteFilter = {}): Promise<void> {
     const which = link === undefined ? others : { token: this.#ownToken(link) };
     await this.beforeRevoke?.(which);

@@ -15,9 +15,15 @@ export const GESTURE = 'pals-gesture';
 export const HELLO = 'pals-hello';
 export const REDEEM = 'pals-redeem';
 export const COMMAND = 'pals-command';
-/** The mark of facts on `/targets` and `/leeches`, whose data are a `PalsEvent`. */
+/**
+ * The mark of the facts that report changes of the friend graph (`PalsEvent`) to local subscribers of the pals agent's
+ * paths `/targets` and `/leeches`.
+ */
 export const EFFECT = 'pals-effect';
-/** The mark of facts on `/redeems`, whose data are a {@link RedeemAnswer}. */
+/**
+ * The mark of the facts that pass an inviter's answer, accepted or refused, to local subscribers of the pals agent's
+ * path `/redeems`. Their data are a {@link RedeemAnswer}.
+ */
 export const REDEEM_ANSWER = 'pals-redeem-answer';
 
 /** The length of an invite's token: 128 bits, which cannot be guessed. */
@@ -26,7 +32,10 @@ export const TOKEN_BYTES = 16;
 /** The inviter's answer to this node's attempt to redeem an invite. */
 export interface RedeemAnswer {
   readonly peer: PeerId;
-  /** The hash of the token, to tell several redemptions apart. */
+  /**
+   * The hash of the invite's secret token. It matches this answer to its request when several invites are redeemed at
+   * once.
+   */
   readonly hash: string;
   /** The reason for a refusal, or `null` if the inviter accepted. */
   readonly refused: string | null;

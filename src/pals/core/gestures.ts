@@ -30,7 +30,7 @@ export interface Hello {
   readonly incarnation: string;
   /** The last `hey` or `bye` that the sender made to the receiver. */
   readonly mine: Gesture | null;
-  /** The `seq` of the last `hey` or `bye` that the sender has from the receiver. */
+  /** The timestamp (`seq`) of the last `hey` or `bye` that the sender of this `Hello` has got from its receiver. */
   readonly held: number | null;
 }
 

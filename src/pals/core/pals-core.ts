@@ -34,7 +34,10 @@ export class PalsCore {
   #effects: PalsEffect[] = [];
   #nowMs = 0;
 
-  /** @param saved The records of earlier `Save` effects, without those that `Forget` dropped. */
+  /**
+   * @param saved the friendship records from before a restart: for each peer, the record of its last `Save` effect,
+   *   unless a `Forget` effect followed
+   */
   constructor(options: PalsOptions, saved: Iterable<readonly [PeerId, PalRecord]> = []) {
     this.#options = options;
     this.#table = new PalTable(saved, options.devicesOf);
