@@ -42,8 +42,8 @@ export interface BroadcastPort {
   /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
   scheduleTurn(): void;
   /**
-   * The app's handle on this broadcast. While `isFollowed` is false, nobody reads the reports about single messages, so
-   * none are made. Without a handle, the reports are always made.
+   * The app's handle on this broadcast. While `isFollowed` is false, nobody listens for reports that a single message
+   * was published, received or relayed, so none are made. Without a handle, the reports are always made.
    */
   readonly app: { readonly isFollowed: boolean } | undefined;
   report(report: Report): void;
@@ -66,7 +66,8 @@ export interface BroadcastEvents {
    */
   received(mark: string, payload: Uint8Array, from: PeerId): boolean;
   /**
-   * Batch form of {@link received} for the new messages of one frame, and preferred if present.
+   * Receives all new messages of one frame at once. If this callback is present, it is called in place of
+   * {@link received}, which takes one message.
    * @returns for each message, whether it may be forwarded
    */
   receivedAll?(all: readonly BroadcastMessage[], from: PeerId): readonly boolean[];
@@ -282,7 +283,10 @@ export class Broadcast {
     this.#port.scheduleTurn();
   }
 
-  /** @throws RangeError for a frame that violates the wire protocol */
+  /**
+   * Delivers the messages of a peer's frame, at once or after their signatures were pre-verified asynchronously.
+   * @throws RangeError for a frame that violates the wire protocol
+   */
   #receiveFrame(peer: PeerId, frame: Uint8Array): void {
     if (this.#events.preverify === undefined || primitives().ed25519Preverify === undefined)
       return this.#deliver(peer, frame);

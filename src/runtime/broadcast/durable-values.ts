@@ -17,7 +17,10 @@ export interface DurableValuesPort {
   scheduleTurn(): void;
 }
 
-/** Tells the user of the values, such as a group, how recovery from a failed write to the journal ended. */
+/**
+ * Callbacks to the owner of a key-value state, such as a group. After a failed write to the journal the state is
+ * reloaded from disk, and these callbacks report how that ended.
+ */
 export interface DurableValuesEvents {
   /** The values were reloaded from disk, so uncommitted changes are gone. */
   reloaded(cause: Error): void;
@@ -38,7 +41,10 @@ export class DurableValues {
   #view: SavedView;
   /** For each write in progress, in order: the callbacks that wait for it. */
   readonly #pendingCommits: Done[][] = [];
-  /** The sum of the `count` of all commits that wait for the disk. `limits.maxQueuedEvents` bounds it. */
+  /**
+   * The number of the caller's operations, summed over all commits, that wait for the disk. `limits.maxQueuedEvents`
+   * bounds it.
+   */
   #queued = 0;
   /** True from a failed write until the values have been reloaded. */
   #isReloading = false;
@@ -60,7 +66,10 @@ export class DurableValues {
     return this.#view;
   }
 
-  /** Calls back at once, or after the reload that follows a failed write. */
+  /**
+   * Calls `run` once the values can be used: normally at once, but after a failed write only when they have been
+   * reloaded from disk. If too many callbacks wait already, `run` is called at once even then.
+   */
   ready(run: () => void): void {
     if (this.#isReloading && this.#waiting.length < this.#port.limits.maxQueuedEvents) this.#waiting.push(run);
     else run();

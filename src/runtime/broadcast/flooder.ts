@@ -49,7 +49,11 @@ export interface FlooderPort {
    * @returns whether the message may be forwarded; `undefined` if the body does not match the id
    */
   read(id: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined;
-  /** Batch form of {@link read} for all new messages of a frame, and preferred if present. Returns one result each. */
+  /**
+   * Validates and delivers all new messages of a frame at once. If this callback is present, it is called in place of
+   * {@link read}.
+   * @returns for each message, whether it may be forwarded; `undefined` if its body does not match its id
+   */
   readAll?(arrivals: readonly ReceivedRecord[], from: PeerId): readonly (boolean | undefined)[];
   /** Receives the content of a neighbour's Receipt. Without this callback, neighbours send no Receipts. */
   readReceipt?(from: PeerId, content: Uint8Array): void;
@@ -62,7 +66,7 @@ export interface FlooderPort {
   reply(to: PeerId, frame: Uint8Array): void;
 }
 
-/** A received message whose id is new. `record` is a view of the frame. */
+/** A received message whose id is new. `record` is the encoded message, and shares its memory with the frame. */
 export interface ReceivedRecord {
   readonly id: string;
   readonly record: Uint8Array;
@@ -80,8 +84,8 @@ interface Message {
   /** The peers that have the message or were offered it, and so need no further Offer. */
   readonly at: Set<PeerId>;
   /**
-   * Only for this node's own messages: the neighbours that confirmed the message with a Receipt flagged `PROMPT`. Once
-   * all have, this node sends a Delivered record.
+   * Only for this node's own messages: the neighbours that confirmed the message with an undelayed Receipt. Once all
+   * have, this node tells them so in a Delivered record, and they need not offer the message to each other.
    */
   confirmed?: Set<PeerId>;
 }
@@ -112,15 +116,27 @@ class Neighbour {
   readonly linkedAuthors = new Set<PeerId>();
   /** The time by which the delayed Offers in {@link queue} must be sent. */
   queueDueMs: number = Infinity;
-  /** This node sent the peer an Ack with {@link NO_ACKS} on its current subscription. */
+  /**
+   * This node has told the peer that it needs no acknowledgements, by an Ack with the flag {@link NO_ACKS} on its
+   * current subscription.
+   */
   knowsNoAcks = false;
-  /** The peer's last Ack had {@link NO_ACKS}. Once `knowsNoAcks` is also set, this node stops acknowledging. */
+  /**
+   * The peer's last Ack said that it needs no acknowledgements itself ({@link NO_ACKS}). Once this node has told the
+   * peer the same (`knowsNoAcks`), it stops sending Acks to the peer.
+   */
   needsNoAcks = false;
-  /** The peer understands Receipt and Delivered records: its last Ack had the flag {@link READS_RECEIPTS}. */
+  /**
+   * The peer understands the two record kinds of delivery receipts, Receipt and Delivered. Its last Ack said so with
+   * the flag {@link READS_RECEIPTS}.
+   */
   readsReceipts = false;
   /** The id of the last new message that came from the peer. The next Receipt for the peer names this id. */
   lastId: string = NO_ID;
-  /** The pending Receipt and Delivered records for the peer, by kind. `recordsDueMs` is their deadline. */
+  /**
+   * The delivery receipts that wait to be sent to the peer, by record kind: at most one Receipt and one Delivered. They
+   * must leave by `recordsDueMs`.
+   */
   readonly records = new Map<number, { readonly flags: number; readonly body: Uint8Array }>();
   recordsDueMs: number = Infinity;
   /** Ids of the messages for which the peer has sent a Want. */
@@ -147,7 +163,8 @@ const MAX_RECORD_BYTES: number = 1_024 * 1_024;
 const MAX_QUEUED = 2_048;
 /**
  * How long an Offer is delayed when the peer probably gets the message from its author. `MAX_LAZY` is how many such
- * Offers may wait for one peer: fewer than `MAX_RECORDS`, so that their messages are still in memory (our choice).
+ * Offers may wait for one peer: fewer than the messages that stay in memory, so that a Want for them can still be
+ * served (our choice).
  */
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
@@ -225,7 +242,10 @@ export class Flooder {
     if (neighbour !== undefined) neighbour.isStalled = false;
   }
 
-  /** @param hops how many times in a row the message may be forwarded */
+  /**
+   * Queues a message of this node for flooding to all subscribers.
+   * @param hops how many times in a row the message may be forwarded
+   */
   publish(id: Uint8Array, body: Uint8Array, hops: number): void {
     this.#add(readHex(id, 0, HALF_ID_BYTES), recordOf(id, body), hops, true);
   }
@@ -344,7 +364,8 @@ export class Flooder {
   }
 
   /**
-   * Processes the Receipt or Delivered record at the reader's position.
+   * Processes the record at the reader's position: a Receipt, by which a neighbour confirms messages of this node, or a
+   * Delivered, by which an author lists the peers that have its message.
    * @returns the body if the record is a Receipt
    */
   #readRecord(from: PeerId): RecordBody | undefined {
@@ -359,8 +380,8 @@ export class Flooder {
   }
 
   /**
-   * Sends Delivered once every neighbour that uses Receipts has confirmed a message of this node, so that the
-   * neighbours do not offer it to each other.
+   * Notes that a neighbour has confirmed a message of this node. Once every neighbour that uses Receipts has, sends
+   * them a Delivered record, which lists who has the message, so that they do not offer it to each other.
    */
   #confirm(id: string, message: Message, by: PeerId): void {
     const confirmed = (message.confirmed ??= new Set());

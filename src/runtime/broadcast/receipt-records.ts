@@ -2,26 +2,35 @@
  * Codec of the Receipt and Delivered records, which only group members put into frames of rumors. A node sends them
  * only to a subscriber whose last Ack had {@link READS_RECEIPTS}. See docs/protocol/topics.md. Sans-I/O.
  *
- *     Receipt    id 16 · content   The sender has stored the receiver's own messages, of which this rumor came last.
- *     Delivered  id 16 · peers     These peers have sent a Receipt for this rumor of the sender's, 32 bytes each.
+ * A Receipt tells an author that the sender has stored the author's messages. Its body is the id of the last one that
+ * arrived (16 bytes), followed by content that the group defines.
+ *
+ * A Delivered record tells an author's neighbours which peers have sent a Receipt for one of its messages. Its body is
+ * the id of that message (16 bytes), followed by the ids of those peers (32 bytes each).
  */
 import { HALF_ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 export const RECEIPT = 6;
 export const DELIVERED = 7;
-/** Flag of an Ack: its sender understands Receipt and Delivered records. */
+/** Flag of an Ack: its sender understands the two record kinds of delivery receipts, Receipt and Delivered. */
 export const READS_RECEIPTS = 2;
 /**
- * Flag of a Receipt: it was sent without delay, because its sender had sent no other Receipt for a second. Only
- * Receipts with this flag trigger a Delivered record.
+ * Flag of a Receipt: it was sent without delay, because its sender had sent no other Receipt for a second. Only such
+ * Receipts make an author tell its neighbours who has the message (a Delivered record).
  */
 export const PROMPT = 1;
-/** The most peers in one Delivered record: only groups of up to this many devices use receipts. */
+/**
+ * The most peers that an author can list in one Delivered record as having its message. Only groups of up to this many
+ * devices use receipts.
+ */
 export const MAX_DELIVERED = 16;
 const PEER_BYTES = 32;
 
-/** The body of a received Receipt or Delivered. `rest` is a view of the frame. */
+/**
+ * The body of a received Receipt or Delivered record. `rest` holds the bytes after the rumor id, and shares its memory
+ * with the frame.
+ */
 export interface RecordBody {
   /** The first half of a rumor's id, in hex. */
   readonly id: string;
@@ -41,13 +50,16 @@ export function deliveredBody(id: string, peers: readonly PeerId[]): Uint8Array 
   return receiptBody(id, rest);
 }
 
-/** @throws RangeError if the body is too short for an id */
+/**
+ * Splits the body of a Receipt or Delivered record into the rumor id and the remaining bytes.
+ * @throws RangeError if the body is too short for an id
+ */
 export function readBody(body: Uint8Array): RecordBody {
   if (body.length < HALF_ID_BYTES) throw new RangeError('malformed receipt');
   return { id: readHex(body, 0, HALF_ID_BYTES), rest: body.subarray(HALF_ID_BYTES) };
 }
 
-/** Reads the peer ids in a Delivered record, up to {@link MAX_DELIVERED}. */
+/** Reads the ids of the peers that a Delivered record lists as having a message, up to {@link MAX_DELIVERED}. */
 export function peersIn({ rest }: RecordBody): readonly PeerId[] {
   const length = Math.min(MAX_DELIVERED, Math.floor(rest.length / PEER_BYTES));
   return Array.from({ length }, (_, i) => readHex(rest, PEER_BYTES * i) as PeerId);

@@ -5,11 +5,14 @@ import type { PeerId } from '../../base/ids.ts';
 export interface RemoteAgents {
   /** Subscribes to a path at a peer. */
   watch(peer: PeerId, topic: string, path: string, watcher: Watcher): RemoteWatch;
-  /** Closes the link to a peer that exhausts a shared resource. */
+  /**
+   * Closes the link to a peer that uses too much of a resource that all peers share, such as the table of offered
+   * rumors that have not arrived yet.
+   */
   disconnect(peer: PeerId, reason: string): void;
   /**
-   * Calls `Host.watched` again for peers' watches that this node refused, since it may accept them now. `paths` and
-   * `peer` narrow the selection; the default is all.
+   * Submits the peers' watches that this node refused earlier to the agent or broadcast again, since it may accept them
+   * now. `paths` and `peer` narrow the selection; the default is all.
    */
   reconsider(topic: string, paths?: readonly string[], peer?: PeerId): void;
   /** Sends a poke to a peer, and calls `answer` exactly once. */

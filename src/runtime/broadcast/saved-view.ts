@@ -85,7 +85,10 @@ export class SavedView implements ReadonlyMap<string, unknown> {
     }
   }
 
-  /** @throws HearsayError `HEARSAY_TOO_LARGE` if these changes would exceed the quota */
+  /**
+   * Checks changes against the size limit of the saved keys and values, without applying them.
+   * @throws HearsayError `HEARSAY_TOO_LARGE` if they would exceed it
+   */
   check(changes: readonly ValueChange[]): void {
     let size = this.#size;
     // If a key changes more than once, the last change counts.

@@ -19,13 +19,13 @@ export interface Checkpoint {
   /** The number of the newest rumor that arrived while the topic was not open to everybody: `RumorLog.privateTo`. */
   readonly privateTo: number;
   /**
-   * An upper bound on the values of `RumorTable.source`, which name each rumor's sender, apart from the anonymous
-   * values `FRIEND` and `STRANGER`.
+   * The number of peer indexes (columns of the rumor table) that were in use. The table names each rumor's sender by
+   * such an index, so recovery has to check only that many for senders that it no longer knows.
    */
   readonly columns: number;
   /**
    * The bytes that this topic had written to the journal before the checkpoint. If recovery finds fewer, the journal
-   * was truncated or damaged, and the table names rumors that are gone.
+   * was truncated or damaged, and the checkpoint lists rumors that are gone.
    */
   readonly offset: number;
 }
@@ -38,7 +38,10 @@ export interface Span {
 
 const FIELDS = 9;
 const FIELDS_BYTES = 8 * FIELDS;
-/** Name, type and elements per slot of each array. The widest types come first, so that all arrays are aligned. */
+/**
+ * The typed arrays of the rumor table that a checkpoint stores: field name, array type, and elements for each slot of
+ * the table. The widest types come first, so that all arrays are aligned.
+ */
 const ARRAYS = [
   ['numbers', Float64Array, 1],
   ['positions', Float64Array, 1],
@@ -51,7 +54,7 @@ const ARRAYS = [
   ['hold', Uint8Array, 1],
 ] as const;
 
-/** The size of the checkpoint of a table with this capacity. */
+/** The size in bytes of the checkpoint of a rumor table that has room for `capacity` rumors. */
 export function checkpointBytes(capacity: number): number {
   return ARRAYS.reduce((sum, [, type, count]) => sum + capacity * count * type.BYTES_PER_ELEMENT, FIELDS_BYTES);
 }

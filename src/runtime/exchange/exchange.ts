@@ -149,16 +149,17 @@ export class Exchange<Rumor extends RelayTerms> {
   /** The number of the rumor that the app is handling; 0 if there is none. */
   #delivering = 0;
   /**
-   * The number of the oldest rumor that gained hops and has not been offered to peers again. `#extendedDueMs` is the
-   * time at which such rumors are offered again.
+   * A duplicate can raise a rumor's remaining hops, and the rumor must then be offered to peers again. This field is
+   * the number of the oldest rumor that waits for such an Offer, and `#extendedDueMs` is the time at which the Offers
+   * are due.
    */
   #extendedFrom = Infinity;
   #extendedDueMs = Infinity;
   /** The time from which each delayed rumor may be sent to peers, by rumor number. */
   readonly #delayed = new Map<number, number>();
   /**
-   * For {@link isDiscreet}: the senders of the rumors up to number `#forgotten` have been erased from RAM. The senders
-   * of those up to `#nextForgotten` are erased at `#forgetAtMs`.
+   * Progress of erasing from RAM which peer sent each rumor, while the node hides senders ({@link isDiscreet}). The
+   * rumors up to number `#forgotten` are done. Those up to `#nextForgotten` follow at the time `#forgetAtMs`.
    */
   #forgotten = 0;
   #nextForgotten = 0;
@@ -294,8 +295,8 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /**
    * Starts sending to a new subscriber.
-   * @param greetedTo the rumors with which the app greeted the subscriber cover none after this number, so those are
-   *   sent from the topic's log
+   * @param greetedTo the subscriber receives at least the rumors after this number from the topic's log. Earlier rumors
+   *   are left to the app, which can send its own selection to a new subscriber
    */
   startSending(to: Peer, nowMs: number, greetedTo: number = this.last): void {
     this.#sender.start(to, nowMs, greetedTo);
@@ -374,7 +375,10 @@ export class Exchange<Rumor extends RelayTerms> {
     return true;
   }
 
-  /** Withdraws a published rumor that is not on disk yet. */
+  /**
+   * Removes a published rumor from the topic's log, because the event that published it failed. Does nothing if the
+   * rumor is already on disk.
+   */
   withdraw(id: Uint8Array): void {
     const slot = this.#rumors.find(id, 0);
     if (slot >= 0) this.#log.withdraw(slot);
@@ -446,8 +450,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Returns this turn's journal entries, as buffers (parts). Write them, then call {@link wrote} or {@link failed},
-   * then {@link serve}.
+   * Returns the buffers with this turn's journal entries. The caller must write them, report the outcome with
+   * {@link wrote} or {@link failed}, and then call {@link serve} to send the rumors.
    */
   record(): readonly Uint8Array[] {
     if (this.#log.isWriting) return this.#log.take();
@@ -486,7 +490,8 @@ export class Exchange<Rumor extends RelayTerms> {
     if (log.sinceCheckpoint < leastRumors || this.hasUnwritten || checkpointBytes(this.#rumors.capacity) > maxBytes)
       return false;
     log.checkpoint(this.#peers.columns);
-    // Recovery takes a pal's first cursor entry as the number at which its subscription began.
+    // Write each pal's starting cursor before its current one: recovery takes the first cursor entry that it finds for
+    // a pal as the rumor number at which that pal's subscription began.
     for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
       if (isOwed) log.entries.cursor(id, column, since);
     this.newFile();
@@ -523,7 +528,7 @@ export class Exchange<Rumor extends RelayTerms> {
     return newest.reverse();
   }
 
-  /** Whether {@link record} has something to write, or a write is under way. */
+  /** Whether any journal entries are not on disk yet: they wait for the next write, or are being written. */
   get hasUnwritten(): boolean {
     return !this.#log.entries.isEmpty || this.#log.isWriting;
   }
@@ -704,7 +709,10 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#extendedDueMs = Math.min(this.#extendedDueMs, this.#nowMs + EXTENDED_DELAY_MS);
   }
 
-  /** Rewinds the cursors of all peers, also of offline ones, so that the rumors which gained hops are offered again. */
+  /**
+   * Rewinds the cursors of all peers, also of offline ones, so that the rumors whose remaining hops a duplicate has
+   * raised are offered again.
+   */
   #sendExtended(): void {
     for (const peer of this.#peers.all()) peer.goBack(this.#extendedFrom);
     this.#extendedFrom = this.#extendedDueMs = Infinity;
@@ -716,8 +724,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Releases rumors whose delay is over. This node's own rumors and forwarded ones are both sent as if the peers had
-   * missed them, so that the form does not reveal the author.
+   * Releases the rumors that proxy passing delayed, once their delay is over. This node's own rumors and forwarded ones
+   * are both sent as if the peers had missed them, so that the way of sending does not reveal the author.
    * @returns the time of the next release, in ms since 1970
    */
   #release(): number {
@@ -791,7 +799,8 @@ export class Exchange<Rumor extends RelayTerms> {
 
   #saveCursors(): void {
     for (const peer of this.#peers.all()) {
-      // The saved cursor must not pass a rumor that gained hops and has yet to be offered again.
+      // A rumor whose remaining hops were raised must be offered again, even after a restart, so the saved cursor stays
+      // before it.
       const cursor = Math.min(peer.cursor, this.#extendedFrom - 1);
       if (peer.hasMoved(cursor)) this.#log.entries.cursor(peer.id, peer.column, (peer.savedCursor = cursor));
     }

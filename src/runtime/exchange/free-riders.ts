@@ -7,8 +7,8 @@
 
 const CHECK_INTERVAL_MS = 60_000;
 /**
- * The sample size for a verdict, in received rumors (our choice: enough to tell a correct neighbour, which sends four
- * rumors in five, from a free rider, which sends less than one in eight).
+ * How many new rumors this node must receive before it judges a neighbour. Our choice: enough to tell a correct
+ * neighbour, which sends this node four in five of all rumors, from a free rider, which sends less than one in eight.
  */
 const JUDGE_AFTER = 16;
 /**

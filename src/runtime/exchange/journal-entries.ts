@@ -4,13 +4,14 @@
  * the log and every frame.
  *
  *     0  u8   kind
- *     1  u8   Rumor and Offer: its reach, and {@link STAYS}
- *     2  u16  Rumor: the column of the peer that sent it, plus 1; Cursor: the peer's column;
+ *     1  u8   Rumor and Offer: the hops that the rumor has left at this node (its reach), and {@link STAYS}
+ *     2  u16  Rumor: the sender's index in the rumor table, plus 1; Cursor: the pal's index there;
  *             Number: 1 if anybody could hear the rumors after it
  *     4  u32  bytes of the rest
  *     8  Rumor and Offer: 16 bytes of id, then the body. All others: a number, f64, then the rest
  *
- * A Rumor entry is a new rumor. An Offer entry gives a known one a longer reach.
+ * A Rumor entry is a new rumor. An Offer entry raises the remaining hops of a known one. A Cursor entry saves a
+ * pal's position in the topic's log, and a Number entry states the next rumor's number in that log.
  *
  * A checkpoint (checkpoint.ts) is the body of an Offer for the id 0, with {@link IS_CHECKPOINT} in place of a reach. No
  * rumor has that id, so every release skips the entry. It is always the first of its part. Sans-I/O.
@@ -25,10 +26,14 @@ import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from '
  */
 const NUMBER = 6;
 /**
- * Kind of journal entry: a pal's cursor, followed by its peer id. With -1, rumors are no longer retained for the pal.
+ * Kind of journal entry: a pal's cursor in the topic's log, followed by the pal's peer id. A cursor of -1 means that
+ * rumors are no longer retained for the pal.
  */
 const CURSOR = 7;
-/** Kind of journal entry: a Rumor that was withdrawn before it was written. */
+/**
+ * Kind of journal entry: a rumor that was cancelled before it reached the disk, because the event that published it
+ * failed. Recovery skips it.
+ */
 const VOID = 8;
 
 /** Flag in the byte of a Rumor entry that holds its remaining hops: the rumor is never forwarded. */
@@ -37,7 +42,10 @@ const REACH = 0x0f;
 const IS_CHECKPOINT = 0x40;
 /** The first two bytes of a part (one turn's journal entries) that begins with a checkpoint, little-endian. */
 export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
-/** The fixed size of a Number or Cursor entry, without its variable tail. */
+/**
+ * The size of a journal entry that holds a rumor number or a pal's cursor, without the arrival time or the peer id that
+ * follows.
+ */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;
 const SECOND_BYTES = 4;
@@ -57,10 +65,15 @@ export class JournalEntries {
   #end = 0;
   /** Full buffers that wait to be written. */
   #full: Part[] = [];
-  /** The bytes of all entries before the part that is being filled. Positions count from this object's first entry. */
+  /**
+   * The total size of all entries before those that are being collected for the next write. Byte positions count from
+   * the first entry that this object encoded.
+   */
   #before = 0;
 
-  /** The byte position of the first entry that {@link take} has not returned yet. */
+  /**
+   * The total size of the entries that {@link take} has handed out for writing, and so the byte position of the next.
+   */
   taken = 0;
 
   /** The byte position at which the next entry begins, counted from this object's first entry. */
@@ -73,8 +86,9 @@ export class JournalEntries {
   }
 
   /**
-   * Takes all buffers of entries (parts) that wait to be written to the journal. Their bytes do not change afterwards,
-   * except by {@link withdraw}. Call `giveBack` on a part's buffer once it is on disk.
+   * Removes and returns the buffers of all entries that wait to be written to the journal. Their bytes do not change
+   * afterwards, unless {@link withdraw} cancels a rumor. Return each buffer to the pool with `giveBack` once it is on
+   * disk.
    */
   take(): readonly Part[] {
     this.#close();
@@ -85,8 +99,9 @@ export class JournalEntries {
   }
 
   /**
-   * Appends a Rumor entry.
-   * @returns a view of the record. Call `giveBack` on its buffer when the record leaves RAM
+   * Appends the journal entry of a new rumor.
+   * @returns the encoded rumor, as a view of a pooled buffer. Release that buffer with `giveBack` when the rumor leaves
+   *   RAM
    */
   rumor(id: Uint8Array, idAt: number, body: Uint8Array, reach: number, source: number): Part {
     const at = this.#head(RUMOR, reach, source, body.length, id, idAt, body.length);
@@ -99,13 +114,19 @@ export class JournalEntries {
     this.#head(OFFER, reach, 0, 0, id, 0, 0);
   }
 
-  /** Appends a checkpoint. It must be the first entry of its part, so call this only while {@link isEmpty}. */
+  /**
+   * Appends a checkpoint of the rumor table. It must be the first entry of a write to the journal, so call this only
+   * while no other entries wait ({@link isEmpty}).
+   */
   checkpoint(body: Uint8Array): void {
     const at = this.#head(OFFER, IS_CHECKPOINT, 0, body.length, new Uint8Array(HALF_ID_BYTES), 0, body.length);
     this.#bytes.set(body, at + HEAD_BYTES);
   }
 
-  /** Appends a Number entry, which gives the next rumor this number. */
+  /**
+   * Appends an entry that states the next rumor's number in the topic's log, its arrival time in seconds, and whether
+   * the topic is open to every subscriber.
+   */
   number(number: number, second: number, isPublic: boolean): void {
     const at = this.#entry(NUMBER, Number(isPublic), number, SECOND_BYTES);
     this.#view.setUint32(at + ENTRY_BYTES, second, true);
@@ -167,7 +188,10 @@ export class JournalEntries {
     this.#start = this.#end;
   }
 
-  /** Returns a view from `from` to the end of the written bytes, and takes a reference on the pooled buffer. */
+  /**
+   * Returns a view of the current buffer, from offset `from` to the end of its entries. Increments the buffer's
+   * reference count, so that the pool does not reuse it while the view is in use.
+   */
   #use(from: number): Part {
     share(this.#bytes.buffer);
     return this.#bytes.subarray(from, this.#end);
@@ -183,8 +207,8 @@ export function withdraw(record: Uint8Array): void {
 }
 
 /**
- * Extracts the body of a checkpoint.
- * @param part must begin with {@link CHECKPOINT_HEAD}
+ * Extracts the encoded checkpoint of the rumor table from one turn's journal entries.
+ * @param part the entries, of which the first must be a checkpoint (see {@link CHECKPOINT_HEAD})
  */
 export function checkpointIn(part: Uint8Array): Uint8Array {
   const length = new DataView(part.buffer, part.byteOffset, part.length).getUint32(LENGTH_AT, true);
@@ -193,13 +217,19 @@ export function checkpointIn(part: Uint8Array): Uint8Array {
 
 /** The visitor of {@link readEntries}, called once for each entry. */
 export interface EntryReader {
-  /** @param at where the record begins in the part */
+  /**
+   * Receives the journal entry of a new rumor.
+   * @param at the offset of `record` in the buffer that is being decoded
+   * @param reach the hops that the rumor has left at this node
+   * @param source the rumor's sender, encoded as in `RumorTable.source`
+   * @param stays whether the rumor is never forwarded
+   */
   rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;
-  /** A rumor was withdrawn; its number stays empty. */
+  /** Reports a rumor that was cancelled before it reached the disk. Its number in the topic's log stays unused. */
   skipped(): void;
   /** Gives the next rumor's number, its arrival time in seconds, and whether the topic was open to everybody then. */
   number(number: number, second: number, isPublic: boolean): void;
-  /** A rumor of an earlier entry gained hops: it now has `reach` left. */
+  /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */
   extended(record: Uint8Array, reach: number): void;
   cursor(peer: string, column: number, number: number): void;
 }

@@ -58,7 +58,10 @@ export class Peer {
   lost = 0;
   /** When the peer's last subscription ended, in ms since 1970. */
   awaySinceMs = 0;
-  /** The peer's subscription began after the rumor with this number. */
+  /**
+   * The number of the rumor in the topic's log after which the peer's subscription began. The peer is not owed that
+   * rumor or earlier ones.
+   */
   since: number;
   /** The cursor that recovery read from the journal; 0 if there was none. */
   restoredTo = 0;
@@ -82,32 +85,42 @@ export class Peer {
    */
   #numbers = new Float64Array(INITIAL_RING_SIZE);
   #told = new Uint8Array(INITIAL_RING_SIZE);
-  /** The peer's unanswered Wants: rumor numbers for rumors in the topic's log, and ids in `askedIds` for all others. */
+  /**
+   * The rumors that the peer has requested with a Want and not been sent yet, by their numbers in the topic's log.
+   * Requested rumors that are not in that log are in `askedIds`, by id.
+   */
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
   /** The rumors with which the app greets this new subscriber (first answers), until the window has room for them. */
   readonly answers: FirstAnswer[] = [];
   /**
-   * The bytes of the greeting rumors ({@link FirstAnswer}) that wait to be sent, or that the peer may still request.
+   * The total size of the rumors that the app addressed to this new subscriber alone ({@link FirstAnswer}), and that
+   * wait to be sent or that the peer may still request.
    */
   answerBytes = 0;
   /**
-   * The greeting rumors ({@link FirstAnswer}) that were offered and that the peer may still request, by id.
-   * `#offeredOrder` lists them by sequence number.
+   * The rumors that the app addressed to this new subscriber alone, and that were offered to it and may still be
+   * requested, by id. `#offeredOrder` lists them by sequence number.
    */
   readonly #offered = new Map<string, FirstAnswer>();
   readonly #offeredOrder: { readonly sequence: number; readonly key: string; readonly bytes: number }[] = [];
 
   // The state for receiving from the peer. Sequence numbers count from the start of this node's subscription.
   received = 0;
-  /** The count of received records that the last write to the journal covers. `written` counts those on disk. */
+  /**
+   * How many Rumors and Offers had arrived from the peer when the last write to the journal began. `written` is that
+   * count for the last write that completed, and so the most that may be acknowledged.
+   */
   recorded = 0;
   written = 0;
   #acknowledged = 0;
   ackDueMs: number = Infinity;
   /** The Ack for records up to this count is not delayed, because the peer waits for it. */
   #urgentTo = 0;
-  /** The peer's offers of rumors that are still missing. An Ack never passes the first of their `#openSequences`. */
+  /**
+   * The peer's offers of rumors that this node is still missing. `#openSequences` has the sequence number of each. The
+   * cumulative Ack stops before the first of them, since the peer does not serve an acknowledged Offer.
+   */
   readonly #open: OpenOffer[] = [];
   readonly #openSequences: number[] = [];
   /** The rumors to request from the peer in the next frame. */
@@ -141,8 +154,8 @@ export class Peer {
   }
 
   /**
-   * Rewinds the cursor to send a rumor again, because its delay is over or it gained hops. The journal records the gain
-   * of hops too, so recovery repeats the rewind.
+   * Rewinds the peer's cursor to send a rumor again, because proxy passing no longer delays it, or because a duplicate
+   * raised its remaining hops. The journal records raised hops too, so recovery repeats the rewind.
    */
   goBack(number: number): void {
     this.next = Math.min(this.next, number);
@@ -174,8 +187,9 @@ export class Peer {
   }
 
   /**
-   * Gives an outgoing record the next sequence number.
-   * @param number the rumor's number; 0 for a {@link FirstAnswer}, or a rumor that is not in the topic's log
+   * Gives an outgoing Rumor or Offer the next sequence number, and remembers it until the peer acknowledges it.
+   * @param number the rumor's number in the topic's log; 0 for a rumor that is not sent from that log, such as one that
+   *   the app addressed to this subscriber alone
    */
   addInFlight(number: number, told: number): void {
     if (this.sent - this.acked === this.#told.length) this.#grow();
@@ -185,19 +199,25 @@ export class Peer {
     this.sent += 1;
   }
 
-  /** Retains a greeting rumor that is offered under the next sequence number, so that a Want for it can be served. */
+  /**
+   * Retains a rumor that the app addressed to this new subscriber alone, and that is offered under the next sequence
+   * number, so that a Want for it can be served.
+   */
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);
     this.#offered.set(key, answer);
     this.#offeredOrder.push({ sequence: this.sent, key, bytes: answer.record.length });
   }
 
-  /** The greeting rumor with this id, if it was offered to the peer and is not acknowledged yet. */
+  /** Finds a rumor that the app addressed to this new subscriber alone, if its Offer is not acknowledged yet. */
   offeredAnswer(id: Uint8Array): FirstAnswer | undefined {
     return this.#offered.get(keyOf(id, 0));
   }
 
-  /** Frees the greeting rumors ({@link FirstAnswer}) whose Offers the peer has acknowledged. */
+  /**
+   * Frees the rumors that the app addressed to this new subscriber alone, once the peer has acknowledged their Offers
+   * and so will not request them.
+   */
   dropAnswered(): void {
     for (
       let oldest = this.#offeredOrder[0];

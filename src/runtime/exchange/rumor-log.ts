@@ -40,7 +40,7 @@ export interface LogPort {
 /** One write to the journal. */
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  /** The position of the write's first byte, as {@link JournalEntries} counts positions. */
+  /** The total size of the entries that {@link JournalEntries} had encoded before those of this write. */
   readonly from: number;
   readonly numbers: readonly number[];
   /** The number of the newest rumor that the write covers. */
@@ -71,14 +71,15 @@ export class RumorLog<Rumor> {
   /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
   sinceCheckpoint = 0;
   /**
-   * An upper bound on the senders (`RumorTable.source`) of all recovered rumors, apart from `FRIEND` and `STRANGER`.
+   * An upper bound on the peer indexes (columns of the rumor table) that recovered rumors name as their senders. The
+   * end of recovery checks only these indexes for peers that are no longer known.
    */
   restoredColumns = 0;
   /** The bytes of this topic's entries in the journal: those that recovery read or skipped, and those written since. */
   #offset = 0;
   /**
-   * The number of the newest rumor at the last write that hid the sender (`LogPort.isDiscreet`). A checkpoint must also
-   * hide the senders and the exact arrival times of the rumors up to this number.
+   * The number of the newest rumor that was written to the journal while the node hid who sent its rumors. A checkpoint
+   * must also hide the senders and the exact arrival times of the rumors up to this number.
    */
   #discreetTo = 0;
   #isPublic = false;
@@ -95,8 +96,8 @@ export class RumorLog<Rumor> {
   #isNumberDue = true;
   #second = 0;
   /**
-   * Where the last search for a reusable slot ended, so that the next search can resume there. The slots of the unused
-   * numbers below this one held rumors that a pal was still missing.
+   * The rumor number at which the last search for a reusable slot of the ring buffer ended. The search had passed only
+   * slots whose rumors a pal was still missing, so the next one resumes here.
    */
   #pendingTo = 0;
   /** The number of the oldest rumor whose bytes may be cached in RAM. `#bytesInRam` is the size of that cache. */
@@ -167,7 +168,10 @@ export class RumorLog<Rumor> {
     this.#record(slot, record, ID_AT, record.subarray(HEAD_BYTES));
   }
 
-  /** Withdraws a rumor, unless it is already on disk. */
+  /**
+   * Removes a rumor from the log and cancels its journal entry, because the event that published it failed. Does
+   * nothing if the rumor is already on disk.
+   */
   withdraw(slot: number): void {
     const record = this.rumors.records[slot];
     if (record === undefined || this.rumors.numbers[slot]! <= this.written) return;
@@ -176,8 +180,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Returns the buffers of entries (parts) to write to the journal, or none while a write is in progress. Answer with
-   * {@link wrote} or {@link failed}.
+   * Returns the buffers of entries to write to the journal, or none while a write is in progress. Report the outcome of
+   * the write with {@link wrote} or {@link failed}.
    */
   take(): readonly Uint8Array[] {
     if (this.#write !== undefined) {
@@ -250,7 +254,8 @@ export class RumorLog<Rumor> {
 
   /**
    * Begins the next write to the journal with a checkpoint of the rumor table.
-   * @param columns an upper bound on the `source` of all rumors, except for `FRIEND` and `STRANGER`
+   * @param columns the number of peer indexes (columns of the table) in use, by which the table names the rumors'
+   *   senders
    */
   checkpoint(columns: number): void {
     assert(this.entries.isEmpty && !this.isWriting, 'a checkpoint holds only rumors that are on disk');
@@ -284,12 +289,16 @@ export class RumorLog<Rumor> {
     if (offset === checkpoint.offset) return true;
     for (let slot = 0; slot < rumors.capacity; slot += 1)
       if (!isWithin(spans, rumors.positions[slot]!)) rumors.drop(slot);
-    // Force a new checkpoint, which saves future recoveries this scan.
+    // Force a new checkpoint, so that later recoveries need not scan the table again for rumors that the journal has
+    // lost.
     this.sinceCheckpoint = Infinity;
     return true;
   }
 
-  /** Adds the size of replayed journal entries to the offset that the next checkpoint records. */
+  /**
+   * Counts replayed journal entries toward this topic's total bytes in the journal. Each checkpoint records that total,
+   * so that recovery can detect a truncated journal.
+   */
   restoring(part: Uint8Array): void {
     this.#offset += part.length;
   }
@@ -333,14 +342,15 @@ export class RumorLog<Rumor> {
     this.#oldestInRam = this.rumors.last + 1;
   }
 
-  /** Replays a withdrawn rumor, whose number stays unused. */
+  /** During recovery, skips the number of a rumor that was cancelled before it reached the disk. */
   skip(): void {
     this.rumors.last += 1;
   }
 
   /**
-   * Chooses the next rumor's number and frees its slot in the ring buffer. Slots whose rumors a pal is still missing
-   * are skipped, unless they exceed `RETAINED_SHARE` of the slots: then the oldest rumor is evicted.
+   * Chooses the next rumor's number, which determines its slot in the ring buffer, and frees that slot. Slots whose
+   * rumors a pal is still missing are skipped, but only up to a fixed share of all slots (`RETAINED_SHARE`): then the
+   * oldest rumor is evicted anyway.
    */
   #nextNumber(): number {
     const { rumors } = this;

@@ -22,7 +22,10 @@ export interface RumorRoute {
   readonly peers: readonly PeerExplanation[];
 }
 
-/** @param isSilent this node sends no rumors (`hops: 0`) */
+/**
+ * Reports where the rumor in a slot of the rumor table came from, which peers have it, and why others do not.
+ * @param isSilent whether this node is configured to send no rumors (`hops: 0`)
+ */
 export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicPeers, isSilent: boolean): RumorRoute {
   const [reach, source] = [rumors.reach[slot]!, rumors.source[slot]!];
   const stops =
@@ -42,7 +45,7 @@ export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicP
   };
 }
 
-/** The peers that will receive a rumor which is still held for proxy passing. */
+/** Lists the future recipients of a rumor that proxy passing still delays: all subscribers and offline pals. */
 export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
   const listeners = [...peers.all()].filter(({ isSubscriber: isTold, isDurable: isOwed }) => isTold || isOwed);
   return listeners.map(({ id, isSubscriber: isTold }) => ({
@@ -72,7 +75,7 @@ function stateAt(
   const hops = told === 0 ? {} : { hops: told - 1 };
   if (rumors.isReceivedFrom(slot, column) || rumors.source[slot] === column + 1) return { state: 'had', ...hops };
   if (told > 0) return { state: rumors.isSettled(slot, column) ? 'has' : 'sent', ...hops };
-  // For the time before a restart, the journal has only the peer's cursor.
+  // The journal does not record which peer had which rumor before a restart. So infer it from the peer's saved cursor.
   const number = rumors.numbers[slot]!;
   return number > since && number <= restoredTo && rumors.reach[slot]! > 0 && rumors.hold[slot] === Hold.none
     ? { state: 'has' }

@@ -23,7 +23,7 @@ import {
 export interface SenderConfig {
   /** Forwarded rumors of this many bytes or more are offered before they are sent. */
   readonly offerFromBytes: number;
-  /** The most bytes of greeting rumors (`FirstAnswer`) that may wait for one new subscriber. */
+  /** The most bytes of rumors that the app may queue for one new subscriber alone (`FirstAnswer`). */
   readonly maxAnswerBytes: number;
 }
 
@@ -78,9 +78,15 @@ export class RumorSender {
   served = 0;
   /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
-  /** The number of the newest rumor that subscribers could know of before this turn. */
+  /**
+   * The number of the newest rumor that was on disk during the last completed turn of sending to any subscriber. No
+   * newer rumor has left this node yet.
+   */
   #known = 0;
-  /** The value that `#known` takes at the end of this turn. */
+  /**
+   * The number of the newest rumor on disk when this node last sent to a subscriber. It is copied to `#known` only at
+   * the end of the turn, so that all subscribers of one turn are treated alike.
+   */
   #knownNow = 0;
   readonly #log: RumorLog<unknown>;
   readonly #rumors: RumorTable<unknown>;
@@ -122,8 +128,9 @@ export class RumorSender {
   }
 
   /**
-   * The initial cursor of a subscriber for which no cursor was retained. On a public topic the cursor lies before the
-   * recent rumors: perhaps no peer was there to receive them, or the only subscriber left before it forwarded them.
+   * The initial cursor of a subscriber for which no cursor was retained. On a topic that anybody may subscribe to, the
+   * cursor lies before the recent rumors, so that they are sent again: perhaps no peer was there to receive them, or
+   * the only subscriber left before it forwarded them.
    */
   #beforeRecent(nowMs: number): number {
     const { last, capacity, seconds, sizes } = this.#rumors;
@@ -188,7 +195,10 @@ export class RumorSender {
     this.#known = this.#knownNow;
   }
 
-  /** Sends or offers the rumors that are new, that the subscriber missed, or that gained hops. */
+  /**
+   * Sends or offers rumors from the topic's log while the subscriber's window has room: new ones, missed ones, and
+   * those whose remaining hops were raised since they were sent.
+   */
   #sendLog(to: Peer): void {
     const rumors = this.#rumors;
     for (
@@ -235,8 +245,8 @@ export class RumorSender {
   }
 
   /**
-   * Serves a Want by id: sends the greeting rumor (`FirstAnswer`) with this id, or an empty Rumor to say that the rumor
-   * is gone.
+   * Serves a Want for a rumor that is not served from the topic's log. Sends the rumor if the app addressed it to this
+   * new subscriber alone. Otherwise sends a Rumor record without a body, which says that this node no longer has it.
    */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {
     const answer = to.offeredAnswer(id);
@@ -271,7 +281,7 @@ export class RumorSender {
     this.#noteSent(to, number, slot, reach);
   }
 
-  /** Writes a record without a body: an Offer, or a Rumor that is gone. */
+  /** Writes a record without a body: an Offer, or an empty Rumor, which says that this node no longer has the rumor. */
   #writeHead(to: Peer, number: number, slot: number, kind: number): void {
     const reach = this.#rumors.reach[slot]!;
     if (!writer.hasRoom(HEAD_BYTES)) this.#flushFrame(to);

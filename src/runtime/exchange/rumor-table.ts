@@ -14,7 +14,7 @@
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 
 const WORDS = HALF_ID_BYTES / 4;
-/** The initial number of slots and of peer columns. Both double as needed. */
+/** The initial room of the table: for this many rumors, and for `FIRST_WIDTH` peers. Both double as needed. */
 const FIRST_CAPACITY = 64;
 const FIRST_WIDTH = 8;
 /** The highest value of four bits, and their mask. */
@@ -26,9 +26,12 @@ export type RumorHashKey = readonly [number, number];
 /** Whether a rumor may leave this node. */
 export const Hold = {
   none: 0,
-  /** Delayed until released. Proxy passing delays forwarded rumors, so that they look like this node's own. */
+  /**
+   * The rumor is not sent until its delay is over. Proxy passing delays forwarded rumors, so that they look like this
+   * node's own.
+   */
   waits: 1,
-  /** Never sent, because the app refused the rumor. */
+  /** The rumor is never sent to a peer, because the app refused it. */
   stays: 2,
 } as const;
 
@@ -54,7 +57,10 @@ export class RumorTable<Rumor> {
   last = 0;
   /** The number of the newest rumor that the app refused; 0 if there is none. */
   lastRefused = 0;
-  /** A lower bound on the numbers of recovered rumors, so that {@link restored} need not scan every slot. */
+  /**
+   * A lower bound on the log numbers of the rumors that were recovered from the journal, so that the end of recovery
+   * ({@link restored}) need not scan every slot.
+   */
   lowest: number = Infinity;
   /** The number of slots: a power of two. */
   capacity = 0;
@@ -64,13 +70,16 @@ export class RumorTable<Rumor> {
   reach: Uint8Array = new Uint8Array(0);
   /** Whether each rumor may be sent, is delayed, or is never sent: a value of {@link Hold}. */
   hold: Uint8Array = new Uint8Array(0);
-  /** The column of the peer that first sent each rumor, plus 1. 0 is this node; see also `FRIEND` and `STRANGER`. */
+  /**
+   * The peer that first sent each rumor, as that peer's index in this table (`Peer.column`) plus 1. 0 is this node. The
+   * special values `FRIEND` and `STRANGER` stand for an anonymised sender.
+   */
   source: Uint16Array = new Uint16Array(0);
   /** The arrival time of each rumor, in seconds since 1970. */
   seconds: Uint32Array = new Uint32Array(0);
-  /** The size of each record in bytes, with head and body. */
+  /** The size of each encoded rumor in bytes, with its header. */
   sizes: Int32Array = new Int32Array(0);
-  /** The position of each record in the journal. */
+  /** The position of each encoded rumor in the journal. */
   positions: Float64Array = new Float64Array(0);
   /** The encoded rumors (records) that are cached in RAM. The others are read from the journal. */
   records: (Uint8Array<ArrayBuffer> | undefined)[] = [];
@@ -83,16 +92,18 @@ export class RumorTable<Rumor> {
   #table: Int32Array = new Int32Array(0);
   #shift = 0;
   /**
-   * A matrix with a row for each rumor and a byte for each peer. Each nibble is the hops that the rumor has left at the
-   * peer, plus 1, or 0 if the peer lacks the rumor (`told`). The low nibble includes what is in flight to the peer, and
-   * the high nibble only what is known to be on the peer's disk. If both are equal, nothing is in flight.
+   * Which peer has which rumor: a matrix with a row for each rumor and a byte for each peer. Each half of the byte
+   * holds the hops that the rumor has left at the peer, plus 1, or 0 if the peer lacks the rumor. The low nibble
+   * includes what is in flight to the peer, and the high nibble only what is known to be on the peer's disk. If both
+   * are equal, nothing is in flight.
    */
   #known = new Uint8Array(0);
   /** A bit for each rumor and peer: whether the peer sent or offered the rumor to this node. */
   #receivedFrom = new Uint8Array(0);
   #width = FIRST_WIDTH;
   /**
-   * The numbers of the rumors retained for pals past their turn for eviction, ascending. New numbers skip their slots.
+   * The numbers of the rumors that were due for eviction, but are retained because a pal is missing them, ascending.
+   * New rumors skip the numbers that would map to those rumors' slots in the ring buffer.
    */
   #retained: number[] = [];
 
@@ -109,7 +120,10 @@ export class RumorTable<Rumor> {
     return this.numbers[slot] === number ? slot : -1;
   }
 
-  /** @returns the lowest number in the table that is at least `number`; more than `last` if there is none */
+  /**
+   * Finds the first rumor in the table whose number is at least `number`.
+   * @returns its number, or a number beyond the newest rumor's if there is none
+   */
   from(number: number): number {
     const oldest = this.last - this.capacity + 1;
     if (number < oldest) {
@@ -141,8 +155,9 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Returns the next rumor's number, and grows the table to free its slot. At the maximum capacity, the slot may be
-   * taken.
+   * Returns the number of the next rumor. If an older rumor occupies that number's slot in the ring buffer, the table
+   * grows until the slot is free. At the maximum capacity the slot may stay occupied, and the caller must evict or
+   * retain the older rumor.
    */
   next(): number {
     const number = this.last + 1;
@@ -167,8 +182,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Copies the table for a checkpoint, as a replay of the journal would rebuild it: no rumor is delayed, refused ones
-   * have no hops left, and free slots are blank.
+   * Copies the table for a checkpoint, as a replay of the journal would rebuild it: delays of proxy passing are
+   * dropped, rumors that the app refused have no hops left, and free slots are blank.
    */
   image(): TableImage {
     const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
@@ -193,10 +208,14 @@ export class RumorTable<Rumor> {
     this.#allocate(fields.numbers.length, this.#width);
   }
 
-  /** Skips this number, so that the rumor which occupies its slot is retained. */
+  /**
+   * Leaves the rumor number `number` unused, so that the older rumor in that number's slot of the ring buffer is not
+   * evicted.
+   */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // `#retained` is sorted, and already has this rumor unless its number is above the last one there.
+    // Rumors are first retained in ascending order, so one that is not newer than the last in the list is listed
+    // already.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
@@ -353,7 +372,10 @@ export class RumorTable<Rumor> {
     table[hole] = 0;
   }
 
-  /** Allocates the arrays that a {@link TableImage} does not include. */
+  /**
+   * Allocates the arrays that a checkpoint does not save: the cached rumors, and the matrices of which peer has which
+   * rumor.
+   */
   #allocate(capacity: number, width: number): void {
     this.records = new Array<Uint8Array<ArrayBuffer> | undefined>(capacity).fill(undefined);
     this.unread = new Array<Rumor | undefined>(capacity).fill(undefined);
@@ -396,12 +418,18 @@ export class RumorTable<Rumor> {
   }
 }
 
-/** Copies one rumor's row with a plain loop, because a row is short and `set` would allocate a view of it. */
+/**
+ * Copies the few elements that a typed array holds for one rumor. It uses a plain loop, because `set` would need a
+ * `subarray`, which allocates.
+ */
 function copy<Row extends Uint8Array | Int32Array>(from: Row, at: number, into: Row, to: number, count: number): void {
   for (let i = 0; i < count; i += 1) into[to + i] = from[at + i]!;
 }
 
-/** Zeroes one rumor's row with a plain loop, because a row is short and `fill` has ten times the start-up cost. */
+/**
+ * Zeroes the few bytes that a typed array holds for one rumor. It uses a plain loop, because `fill` has ten times the
+ * start-up cost.
+ */
 function clear(bytes: Uint8Array, from: number, to: number): void {
   for (let at = from; at < to; at += 1) bytes[at] = 0;
 }

@@ -5,7 +5,8 @@
  * An outdated version of an app refuses newer data, and must not cut itself off from all peers that have them. So a
  * refused rumor counts against a peer only if no other peer sends it: a correct peer does not forward what its own app
  * refuses. Once two peers send several of the same refused rumors, this node's app is assumed to be outdated until it
- * restarts. From then on, only a peer that is missing the rumors which several others send is judged. Sans-I/O.
+ * restarts. From then on, a peer can count as a spammer only if it fails to send most of the refused rumors that
+ * several other peers send, and so is unlikely to run the newer app. Sans-I/O.
  */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Peer } from './peer.ts';
@@ -18,17 +19,20 @@ import type { RumorTable } from './rumor-table.ts';
  * many rumors that the app refused (our choice).
  */
 const SAMPLE_RECORDS = 64;
-/** How many of the newest rumors a check scans (our choice: half a second's work a day, if a peer never pauses). */
+/**
+ * How many of the newest rumors are scanned when a peer is checked for spam. Our choice: the checks of a peer that
+ * sends without pause then cost half a second of CPU a day.
+ */
 const LOOK_BACK = 1_024;
 /**
- * If a peer and another both sent this many rumors that the app refused, the app is taken to be outdated, rather than
- * the peers to be spammers (our choice).
+ * If two peers both sent the same rumors, and the app refused this many of those, the app is taken to be outdated,
+ * rather than the peers to be spammers (our choice).
  */
 const COMMON = 8;
 /**
- * Of this many records from a peer, one in eight must name a rumor that it has not named before. Otherwise the peer
- * counts as a spammer. A correct peer needs up to four records for a rumor: an Offer, the Rumor, and further Offers
- * with more hops.
+ * The sample size of the check for a peer that repeats itself. Of this many Rumors and Offers from a peer, one in eight
+ * must be for a rumor that is new from that peer, or the peer counts as a spammer. A correct peer needs up to four for
+ * one rumor: an Offer, the Rumor, and further Offers with more hops.
  */
 const REPEATS = 1_024;
 const NEWS_SHARE = 1 / 8;
@@ -37,8 +41,8 @@ const MAX_REFUSED = 8;
 
 interface PeerSample {
   /**
-   * The peer's record count at the last check. `countedFrom` and `brought` are its record count and its count of
-   * distinct rumors at the last check for repetition.
+   * How many Rumors and Offers the peer had sent at the last check for spam. `countedFrom` is that count at the last of
+   * the rarer checks for repetition, and `brought` is how many distinct rumors the peer had sent by then.
    */
   received: number;
   countedFrom: number;
@@ -50,8 +54,9 @@ export class SpamDetector {
   readonly #peers: TopicPeers;
   readonly #samples = new WeakMap<Peer, PeerSample>();
   /**
-   * For each peer that was recently judged a spammer, the numbers of its rumors that the app refused. They are retained
-   * because that peer may be forgotten by the time a second peer sends the same rumors.
+   * For each peer that was recently judged a spammer, the rumors from it that the app refused, by their numbers in the
+   * topic's log. A second peer that sends the same rumors suggests that the app is outdated, and by then the exchange
+   * may have forgotten the first peer.
    */
   readonly #refused = new Map<string, ReadonlySet<number>>();
   #isOutdated = false;
@@ -65,7 +70,7 @@ export class SpamDetector {
   isUseless(peer: Peer): boolean {
     const { received } = peer;
     let sample = this.#samples.get(peer);
-    // `received` starts from 0 with each subscription.
+    // The peer's count of received records restarts at 0 with each subscription, so a lower count begins a new sample.
     if (sample === undefined || received < sample.received)
       this.#samples.set(peer, (sample = { received: 0, countedFrom: received, brought: peer.heard + peer.copies }));
     if (received - sample.received < SAMPLE_RECORDS) return false;
@@ -88,8 +93,8 @@ export class SpamDetector {
     const oldest = Math.max(0, rumors.last - LOOK_BACK);
     if (rumors.lastRefused <= oldest) return false;
     /**
-     * Refused rumors that only this peer sent. `common` counts those that it and others sent, and `others` those that
-     * several other peers sent.
+     * The rumors that the app refused and that only this peer sent. Of the other refused rumors, `common` counts those
+     * that this peer and another sent, and `others` those that several other peers sent.
      */
     const refused = new Set<number>();
     let [useful, common, others] = [0, 0, 0];
@@ -104,8 +109,8 @@ export class SpamDetector {
       const senders = this.#otherSenders(peer, slot, number);
       if (senders > 1) others += 1;
       if (hasIt && senders > 0) common += 1;
-      // Count the rumor only if this peer sent it first. With another `source`, it came first from a peer that has been
-      // forgotten since, so it is unknown whether a second peer sent it.
+      // A refused rumor counts against this peer only if this peer sent it first. Otherwise the first sender has been
+      // forgotten since, and this peer may not be the only one that sent the rumor.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }
     this.#isOutdated ||= common >= COMMON;

@@ -1,6 +1,6 @@
 /**
- * The peers of one topic: assigns their columns in the rumor table, and finds the rumors that they are still missing.
- * Sans-I/O.
+ * The peers of one topic. Gives each peer an index (its column) in the rumor table's matrix of which peer has which
+ * rumor, and finds the rumors that peers are still missing. Sans-I/O.
  */
 import { Peer } from './peer.ts';
 import { Hold } from './rumor-table.ts';
@@ -19,7 +19,10 @@ const RETENTION_SECONDS = 7 * 24 * 3_600;
 
 export class TopicPeers {
   readonly #rumors: RumorTable<unknown>;
-  /** Peers by their column in the `RumorTable`. A pal retains its column while it is offline. */
+  /**
+   * The peers by their index (column) in the rumor table's matrix of rumors and peers. A pal retains its index while it
+   * is offline.
+   */
   readonly #byColumn: (Peer | undefined)[] = [];
   readonly #byId = new Map<string, Peer>();
 
@@ -31,7 +34,7 @@ export class TopicPeers {
     return this.#byId.size;
   }
 
-  /** An exclusive upper bound on the columns in use. */
+  /** An exclusive upper bound on the indexes (columns) that peers have in the rumor table. */
   get columns(): number {
     return this.#byColumn.length;
   }
@@ -53,7 +56,8 @@ export class TopicPeers {
   }
 
   add(id: string): Peer {
-    // Unlike indexOf, findIndex also visits the holes of a sparse array: columns that were never used.
+    // Find a free peer index. Unlike indexOf, findIndex also visits the holes of a sparse array: indexes that were
+    // never used.
     const free = this.#byColumn.findIndex((peer) => peer === undefined);
     return this.#put(new Peer(id, free < 0 ? this.#byColumn.length : free, false, this.#rumors.last));
   }
@@ -74,16 +78,16 @@ export class TopicPeers {
   }
 
   /**
-   * Ends recovery: rumors must not point to the columns of peers without a saved cursor, because those columns are
-   * free.
-   * @param columns recovered rumors point only to lower columns
+   * Ends recovery. Rumors name their senders by peer index, and only peers with a saved cursor got their index back.
+   * The other indexes will go to new peers, so the rumors that name them have their sender anonymised.
+   * @param columns recovered rumors name only peer indexes below this number
    */
   restored(columns: number): void {
     for (let column = 0; column < columns; column += 1)
       if (this.#byColumn[column] === undefined) this.#forgetSource(column + 1);
   }
 
-  /** Removes a peer, and frees its column for another. */
+  /** Removes a peer, and frees its index (column) in the rumor table for another peer. */
   forget({ id, column }: Peer): void {
     this.#byId.delete(id);
     this.#byColumn[column] = undefined;
@@ -99,7 +103,10 @@ export class TopicPeers {
     return longest;
   }
 
-  /** Anonymises a `source`: {@link FRIEND} for this node and its pals, {@link STRANGER} for all others. */
+  /**
+   * Anonymises a rumor's sender, given as in `RumorTable.source`: {@link FRIEND} for this node and its pals,
+   * {@link STRANGER} for all others.
+   */
   kindOf(source: number): number {
     if (source === 0 || source >= FRIEND) return source === STRANGER ? STRANGER : FRIEND;
     return this.senderOf(source)?.isPal === true ? FRIEND : STRANGER;

@@ -63,8 +63,8 @@ export class WantedRumors {
   }
 
   /**
-   * Stops wanting a rumor.
-   * @param number its number in the topic's log; 0 if no peer has it any more
+   * Stops requesting a missing rumor, because it has arrived or no peer has it any more.
+   * @param number the rumor's number in the topic's log; 0 if it did not arrive
    */
   end(wanted: Wanted, number: number): void {
     wanted.number = number;

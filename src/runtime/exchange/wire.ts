@@ -5,7 +5,7 @@
  *     0  u8   kind
  *     1  u8   hops: how much further the receiver may forward the rumor
  *     2  u16  0
- *     4  u32  bytes of the body; the count of an Ack or a Lost, which end here
+ *     4  u32  bytes of the body; an Ack or a Lost (missed rumors) has its count here, and ends after it
  *     8  16 B the first half of the rumor's id
  *    24  body: a byte with the length of the mark, the mark, the payload. Only a Rumor has one
  *
@@ -49,7 +49,10 @@ export class RumorFrameReader {
   view: DataView = new DataView(NOTHING.buffer);
   kind = 0;
   hops = 0;
-  /** The size of the current record's body in bytes, or the count of an Ack or a Lost. */
+  /**
+   * The size of the current record's body in bytes. An Ack or a Lost record has no body, and this field holds its count
+   * of acknowledged records or of lost rumors.
+   */
   length = 0;
   /** The offset of the current record in the frame. */
   at = 0;
@@ -132,7 +135,10 @@ export class RumorFrameWriter {
     this.#end = at + record.length;
   }
 
-  /** Appends a record without a body: an Offer, a Want, or a Rumor that is gone. */
+  /**
+   * Appends a record without a body: an Offer, a Want, or an empty Rumor, which says that the sender no longer has the
+   * rumor.
+   */
   head(kind: number, hops: number, length: number, id: Uint8Array, idAt = 0): void {
     const at = this.#end;
     this.#view.setUint32(at, kind | (hops << 8), true);
@@ -141,7 +147,10 @@ export class RumorFrameWriter {
     this.#end = at + HEAD_BYTES;
   }
 
-  /** Appends an Ack or a Lost. */
+  /**
+   * Appends a record that holds only a count: an Ack, or a Lost, which tells a subscriber how many rumors it missed for
+   * good.
+   */
   count(kind: number, count: number): void {
     this.#view.setUint32(this.#end, kind, true);
     this.#view.setUint32(this.#end + LENGTH_AT, count, true);

@@ -332,8 +332,8 @@ export class Host {
   }
 
   /**
-   * Delivers a fact from the node itself to an agent, however full the agent's event queue is. Calls `done` like
-   * {@link after}.
+   * Delivers a fact from the node itself to an agent, however full the agent's event queue is. Calls `done` once the
+   * agent has committed that event and sent its effects, or at once if the agent does not run.
    */
   deliver(name: string, wire: string, mark: string, data: unknown, done: () => void): void {
     const running = this.#running.get(name);
@@ -491,8 +491,8 @@ export class Host {
   }
 
   /**
-   * Queues `onLeave` right behind its `onWatch`, even if that is still unanswered. The runner skips it if the agent did
-   * not accept the watch.
+   * Queues `onWatch` for a new subscriber, and `onLeave` as soon as that subscriber leaves, even if the agent has not
+   * answered the watch yet. The runner skips `onLeave` if the agent did not accept the watch.
    */
   #enqueueWatch(running: HostedAgent, subscriber: Subscriber, answer: EventCallback): void {
     const { runner } = running;

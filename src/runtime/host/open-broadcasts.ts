@@ -14,7 +14,7 @@ const load = /* @__PURE__ */ lazily(() => import('../broadcast/broadcast-chunk.t
 
 /** The host's interface to the HyParView overlays, which choose each topic's neighbours. */
 export interface OverlayMembership {
-  /** Loads the code that {@link join} needs. */
+  /** Loads the overlay's code, which is imported on demand. Await it before calling {@link join}. */
   load?(): Promise<void>;
   /**
    * Joins a topic's overlay.
@@ -28,7 +28,7 @@ export interface OverlayMembership {
   memberAt?(topic: string, peer: PeerId): void;
   /** Drops this neighbour, so that another peer can take its place in the overlay's active view. */
   dismiss(name: string, peer: PeerId): void;
-  /** Drops the first of these neighbours whose place in the overlay's active view another peer could take. */
+  /** Drops one neighbour from the overlay's active view: the first of `peers` for which a replacement is available. */
   replaceOne(name: string, peers: readonly PeerId[]): void;
 }
 
@@ -50,7 +50,10 @@ export class OpenBroadcasts {
     this.#overlays = overlays;
   }
 
-  /** @param isWanted called once loading is done, because the broadcast may have been stopped meanwhile */
+  /**
+   * Loads the values saved under `name`, and opens the broadcast of that name.
+   * @param isWanted asked once loading is done, because the broadcast may have been stopped meanwhile
+   */
   async open(
     name: string,
     begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,

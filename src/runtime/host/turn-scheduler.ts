@@ -22,7 +22,10 @@ export class TurnScheduler {
   #atEnd: (() => void)[] = [];
   #isScheduled = false;
 
-  /** @param makeRoom called with {@link Store.rumorsToDrop} after each turn in which the journal needs truncating */
+  /**
+   * @param makeRoom called after each turn in which the journal is over its size limit, with the position before which
+   *   the journal should be truncated
+   */
   constructor(store: Pick<Store, 'commit' | 'rumorsToDrop'>, makeRoom: (position: number) => void) {
     this.#store = store;
     this.#makeRoom = makeRoom;

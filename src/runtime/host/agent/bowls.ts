@@ -14,7 +14,10 @@ export interface BowlsPort extends AgentStatePort {
   isAdmin(peer: PeerId): boolean;
   seen(id: RumorId): Seen | undefined;
   tellers(id: RumorId): readonly PeerId[];
-  /** Whether the app subscribes to the streams that report single rumors. Handlers see this as `Bowl.isFollowed`. */
+  /**
+   * Whether anything subscribes to the app's streams of single rumors: `published$`, `received$` or `relayed$`.
+   * Handlers see this as `Bowl.isFollowed`.
+   */
   isFollowed(): boolean;
 }
 
@@ -22,7 +25,10 @@ export class Bowls {
   readonly #agent: string;
   readonly #port: BowlsPort;
   readonly #check: (effects: readonly Effect[], handler: string) => readonly Effect[];
-  /** The `check` function of each handler, cached so that bowls share it. */
+  /**
+   * The function that validates effects (`Bowl.check`), by handler name. It is cached, so that each event does not
+   * allocate a new closure.
+   */
   readonly #checks: Map<string, Bowl['check']> = new Map();
   readonly #seen: Bowl['seen'];
   readonly #tellers: Bowl['tellers'];
@@ -69,7 +75,9 @@ export class Bowls {
     return (this.#reading = this.of(this.#port.our, 'readRumor', saved, run));
   }
 
-  /** Drops the shared bowl of `readRumor`, so that the next turn gets a fresh one. */
+  /**
+   * Drops the bowl that was cached for validating this turn's received rumors, so that the next turn gets a fresh one.
+   */
   endReading(): void {
     this.#reading = undefined;
   }

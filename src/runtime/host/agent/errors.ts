@@ -25,7 +25,7 @@ export function tooSlow(field: string, message: string): HearsayError {
   return new HearsayError('HEARSAY_TIMEOUT', { field, message });
 }
 
-/** Handlers can throw anything, even objects that cannot become a string. */
+/** Converts a thrown value to text. Handlers can throw anything, even objects for which `String` throws. */
 function textOf(thrown: unknown): string {
   try {
     return String(thrown);

@@ -23,7 +23,10 @@ export class EventQueuePause {
     return this.#current !== undefined;
   }
 
-  /** @returns a function that ends the pause and calls `act`, or does nothing if the pause is already over */
+  /**
+   * Pauses the agent's event queue, for `delayMs` at most.
+   * @returns a function that ends the pause and calls its argument, or does nothing if the pause is already over
+   */
   begin(delayMs: number, end: PauseEnd): (act: () => void) => void {
     const over = (act: () => void): void => {
       if (this.#current !== current) return;

@@ -39,14 +39,17 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
     }
   | { readonly handler: 'onWake'; readonly wire: string }
   | { readonly handler: 'onFail'; readonly error: Error }
-  /** One emission of an Observable from the handler `of`. */
+  /** A value emitted by an Observable that a handler returned. `of` is the name of that handler. */
   | {
       readonly handler: 'emission';
       readonly of: string;
       readonly emission: Emission;
       readonly subscriber: Subscriber | undefined;
     }
-  /** Calls no handler. Its `answer` signals that all earlier events are done. With `holds`, subsequent events wait. */
+  /**
+   * A barrier in the event queue, which calls no handler. Its `answer` callback signals that all earlier events are
+   * done. With `holds`, subsequent events wait until the barrier is released.
+   */
   | { readonly handler: 'barrier'; readonly holds?: true }
 );
 
@@ -100,7 +103,7 @@ export function bytesOf(event: AgentInput): number {
 }
 
 export function handlerOf(event: AgentInput): string {
-  // Errors name `onAgent`, because that is where a wrapped agent receives rumors.
+  // A rumor is reported under `onAgent`, because that is the handler in which an agent under `withGossip` receives it.
   return event.handler === 'emission' ? event.of : event.handler === 'onRumor' ? 'onAgent' : event.handler;
 }
 

@@ -16,7 +16,10 @@ export class HandlerObservables {
     return this.#ends.size;
   }
 
-  /** Subscribes to the stream until it ends, its subscriber leaves, or {@link endAll} is called. */
+  /**
+   * Subscribes to an Observable that a handler returned, until it ends, the subscriber whose watch caused it leaves, or
+   * {@link endAll} is called.
+   */
   follow(stream: Stream, subscriber: Subscriber | undefined, port: StreamPort): void {
     const subscription = new Subscription();
     const end = (): void => {

@@ -77,8 +77,8 @@ export class AgentRunner {
   readonly #pause: EventQueuePause;
   readonly #bowls: Bowls;
   /**
-   * A token for the agent's current incarnation (run), replaced at each restart. Events and subscribers of earlier runs
-   * are ignored.
+   * A token that identifies the agent's current run, and is replaced each time that the agent restarts after a failed
+   * commit. Events and subscribers that carry an earlier token are ignored.
    */
   #run: object = {};
   #stopped = false;
@@ -107,8 +107,9 @@ export class AgentRunner {
   }
 
   /**
-   * Queues `onInit`, or `onLoad` if the agent has saved state. @returns the timers that were due before the process
-   * started, for {@link replayTimer}
+   * Queues `onInit`, or `onLoad` if the agent has saved state.
+   * @returns the wires of the timers that were due before the process started. The caller must fire each with
+   *   {@link replayTimer}
    */
   start(state: SavedAgent | undefined, answer: EventCallback): readonly string[] {
     return this.#start(state, answer, true);
@@ -384,8 +385,8 @@ export class AgentRunner {
   }
 
   /**
-   * Handles a refusal that an Observable emits. Its poke or watch was accepted when the handler returned, so only a
-   * subscription can still be ended.
+   * Handles a `refuse` effect that a handler's Observable emits. The poke or watch was already accepted when the
+   * handler returned. So a watch is ended now, and for a poke the refusal is only reported as ignored.
    */
   #refuseLate({ of, src, subscriber }: Extract<AgentInput, { handler: 'emission' }>, refused: string): void {
     if (subscriber !== undefined) return subscriber.refuseLate(refused);
@@ -432,14 +433,14 @@ export class AgentRunner {
   }
 
   #load(state: SavedAgent | undefined): void {
-    // Take a new run token: since the failed commit, a `peek` may have made a wrapper such as `withGossip` build its
-    // state for the old token, from values that never reached the disk.
+    // Replace the token that identifies the agent's run, so that wrappers such as `withGossip` rebuild their cached
+    // state. Since the failed commit, a `peek` may have made them build it from values that never reached the disk.
     const run = {};
     this.#run = run;
     this.#state.reload(state);
     this.#port.reloaded(state);
     const answer: EventCallback = (refused, error) => {
-      // If the disk failed again, another restart is under way.
+      // Give up if the agent failed to load, unless the disk failed again: then a newer restart is already under way.
       if (refused !== undefined && run === this.#run) this.#giveUp(error ?? refused);
     };
     this.#start(state, answer, false);

@@ -75,7 +75,10 @@ export class AgentRumors {
   readonly #port: AgentRumorsPort;
   readonly #exchange: Exchange<ReadRumor>;
   readonly #exchangePort: ExchangeIoAdapter;
-  /** Reports of publications, held until the recipients are known. */
+  /**
+   * Reports for the app about rumors that it published. Each lists the rumor's recipients, and so waits here until they
+   * are known.
+   */
   #published: PublishedReport[] = [];
   /** Callbacks that wait until the agent has handled all rumors up to `number`. */
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
@@ -88,7 +91,10 @@ export class AgentRumors {
   #hasFailed = false;
   #isReady = false;
   readonly #alarm: Alarm;
-  /** The current or last copy of still needed rumors ahead of a truncation of the journal. */
+  /**
+   * The progress of the current or last copying of still needed rumors to the journal's end, which precedes a
+   * truncation of the journal.
+   */
   #copyForward: CopyForward | undefined;
 
   constructor(port: AgentRumorsPort) {
@@ -101,7 +107,8 @@ export class AgentRumors {
         maxBytes: MAX_BYTES,
         offerFromBytes: port.offerFromBytes,
         maxAnswerBytes: port.limits.maxQueuedBytes,
-        // A wrapped object that missed a call would diverge from its other replicas.
+        // A replicated object that missed a call would diverge from its other replicas. So if it falls behind, slow the
+        // senders down instead of dropping rumors.
         ...(port.runner.agent.wrapped !== undefined && { maxUnhanded: MAX_UNHANDED }),
       },
       randomHashKey(),
@@ -155,7 +162,7 @@ export class AgentRumors {
 
   /**
    * Calls `done` once all connected subscribers have acknowledged the rumors that are in the topic's log now.
-   * @param nudge sends a barrier to the peer, which then acknowledges at once
+   * @param nudge asks a peer to acknowledge at once, without the usual delay of an Ack
    * @returns a function that ends the wait. It returns the count of unacknowledged rumors for each subscriber,
    *   including those whose link broke recently
    */
@@ -172,7 +179,8 @@ export class AgentRumors {
 
   /**
    * Calls back once the agent has handled every rumor that is in the topic's log now, or cannot handle them because it
-   * is stuck or not ready. The Acks for those rumors are sent without the usual delay.
+   * has not started or its logged object has no room for more calls. The Acks for those rumors are sent without the
+   * usual delay.
    */
   barrier(done: () => void): void {
     if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();
@@ -183,7 +191,10 @@ export class AgentRumors {
 
   // The methods below serve the agent: they perform its effects and answer its queries.
 
-  /** @throws HearsayError `HEARSAY_OVERLOADED` when too much waits for the disk; then none is published */
+  /**
+   * Appends the rumors that an event publishes to the topic's log.
+   * @throws HearsayError `HEARSAY_OVERLOADED` when too much waits for the disk; then none is published
+   */
   publish(rumors: readonly PublishEffect[]): void {
     const nowMs = this.#port.clock.now();
     const published: PublishEffect[] = [];
@@ -225,7 +236,7 @@ export class AgentRumors {
     this.#port.scheduleTurn();
   }
 
-  /** Reports a publication to the app, once its recipients are known. */
+  /** Tells the app that its rumor was published, once the rumor's recipients are known. */
   published(report: PublishedReport): void {
     if (report.rumor.passed) return this.#port.report(report);
     this.#published.push(report);
@@ -248,7 +259,7 @@ export class AgentRumors {
     return peers.filter(({ state }) => state === 'had').map(({ peer }) => peer);
   }
 
-  // Diagnostics.
+  // The methods below provide diagnostics: where a rumor went, metrics and tracing.
 
   /**
    * Which peer sent a rumor, and which peers have it; `undefined` if the rumor is not in the topic's log.
@@ -289,9 +300,9 @@ export class AgentRumors {
   }
 
   /**
-   * Records after which rumor a subscription begins, just before the agent's `onWatch` runs, since more rumors may
-   * arrive until that event is on disk. A pal also receives the rumors that still wait for the agent. Any other peer
-   * does not, because they may be private.
+   * Fixes the position in the topic's log at which a new subscription begins. Called just before the agent's `onWatch`
+   * runs, since more rumors may arrive until that event is on disk. A pal's subscription also includes the rumors that
+   * the agent has not handled yet. Any other peer's does not, because they may be private.
    */
   admit(subscriber: Subscriber): void {
     const exchange = this.#exchange;
@@ -371,7 +382,8 @@ export class AgentRumors {
     if (rumors.length === 0 && !isHandedOn) return;
     const { name } = this.#port.runner;
     if (rumors.length > 0) {
-      // The retry of a failed write repeats the same entries and nothing newer, so it cannot complete the copying.
+      // If all rumors that must survive a truncation have been copied to the journal's end, this write completes the
+      // copying. The retry of a failed write does not: it repeats the earlier entries, and may lack the last copies.
       if (this.#copyForward?.state === 'copying' && this.#copyForward.numbers.length === 0 && !this.#hasFailed)
         this.#copyForward.state = 'writing';
       this.#isWriting = true;
@@ -387,8 +399,8 @@ export class AgentRumors {
   }
 
   /**
-   * Stands in for the write if the agent stores no rumors: new rumors are sent once the events that published them are
-   * on disk.
+   * Replaces the write to the journal for an agent that stores no rumors: new rumors count as written, and so are sent,
+   * once the events that published them are on disk.
    */
   #passThrough(isNew: boolean): void {
     if (!isNew) return;
@@ -407,8 +419,8 @@ export class AgentRumors {
         this.#copyForward.state = 'done';
         this.#port.scheduleTurn();
       }
-      // Send at once, so that the recipients of a rumor are known when the event that published it, which shares this
-      // write, completes.
+      // Send at once. The event that published a rumor is in the same journal record and completes next, and by then
+      // the app must be able to learn the rumor's recipients.
       this.serve();
     } else {
       this.#exchange.failed();
@@ -418,7 +430,11 @@ export class AgentRumors {
     }
   }
 
-  /** @returns whether a checkpoint waits for the next {@link write} */
+  /**
+   * Adds a checkpoint of the rumor table to the next write to the journal, if at least `leastRumors` rumors were
+   * written since the last one.
+   * @returns whether a checkpoint was added
+   */
   #checkpoint(leastRumors: number): boolean {
     const { keepsRumors, limits } = this.#port;
     return keepsRumors && this.#exchange.checkpoint(leastRumors, limits.maxPayloadWindowBytes * CHECKPOINT_SHARE);

@@ -7,8 +7,8 @@ import { Buffer } from '#platform';
 import type { Store } from '../../../store/store.ts';
 
 /**
- * The crashes after which an item is skipped (our choice: with three, a busy node that was killed a thousand times
- * skipped a harmless message).
+ * A rumor or timer is skipped once the process has died this many times while delivering it (our choice: with three, a
+ * busy node that was killed a thousand times skipped a harmless message).
  */
 const MAX_CRASHES = 5;
 
@@ -39,7 +39,8 @@ export class CrashLoopGuard {
   async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
-    // A rumor or timer without a crash counter starts at 1: a process has already ended during or before its delivery.
+    // Without a saved counter, assume one crash: the rumor or timer is left over from a process that ended during or
+    // before its delivery.
     const crashes = note?.key === key ? note.crashes : 1;
     if (crashes >= MAX_CRASHES) return setAside(crashes);
     this.#current = { key, crashes };

@@ -46,13 +46,16 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   /** Rumors up to this number arrived before this process began, and are delivered through the crash-loop guard. */
   replayUntil = 0;
   /**
-   * A logged object's call log had no room for the call in the last delivered rumor. That rumor and all subsequent ones
-   * wait for the next start, in the journal or at their senders.
+   * True if the last delivered rumor was a method call on a logged object whose log of calls is full. That rumor and
+   * all subsequent ones wait for the next start, in the journal or at their senders.
    */
   isStuck = false;
   readonly #port: AgentRumorsPort;
   #lagged = 0;
-  /** Whether the agent has handled the last delivered rumor. `#isLate` is set once `deliver` has returned. */
+  /**
+   * Whether the agent has handled the last delivered rumor. `#isLate` is true if it had not when `deliver` returned, so
+   * that the exchange must be told when it has.
+   */
   #isDone = false;
   #isLate = false;
 
@@ -102,7 +105,10 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
     return this.#isDone;
   }
 
-  /** The completion callback of a delivery. One serves all, because the exchange delivers one rumor at a time. */
+  /**
+   * Called when the agent has handled a rumor. All deliveries share this one function, because the exchange delivers
+   * one rumor at a time.
+   */
   readonly #done = (isStuck = false): void => {
     if (isStuck) return this.#stuck();
     this.#isDone = true;

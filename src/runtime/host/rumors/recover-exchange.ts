@@ -1,4 +1,7 @@
-/** Recovers an exchange from the journal: loads its newest checkpoint, and replays the parts after it. I/O adapter. */
+/**
+ * Recovers an exchange from the journal: loads its newest checkpoint, and replays the journal entries after it. I/O
+ * adapter.
+ */
 import { nextTurn } from '#platform';
 import { CHECKPOINT_HEAD } from '../../exchange/journal-entries.ts';
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';

@@ -31,7 +31,8 @@ export class AgentState {
   #saved: SavedView;
 
   /**
-   * @param fire called when a timer is due. Ask {@link wake} before waking the agent.
+   * @param fire called when a timer is due. Before running the agent's `onWake`, check with {@link wake} that the timer
+   *   was not replaced or cancelled meanwhile
    * @param ended called for each event once its commit has succeeded or failed. See {@link Commits}
    */
   constructor(
@@ -113,7 +114,8 @@ export class AgentState {
 
   /**
    * Restores the saved timers.
-   * @returns with `hold`, the agent's own timers that are overdue, in order. They wait for {@link fire}.
+   * @param hold if true, the agent's own overdue timers do not fire until the caller passes each to {@link fire}
+   * @returns the wires of the timers that were held back, in order
    */
   startTimers(state: SavedAgent | undefined, hold: boolean): readonly string[] {
     const nowMs = this.#port.clock.now();
@@ -134,7 +136,10 @@ export class AgentState {
     this.#timers.cancelAll();
   }
 
-  /** @returns `false` if the timer was replaced or cancelled since it fired */
+  /**
+   * Consumes a timer that has fired, just before the agent's `onWake` runs.
+   * @returns `false` if the timer was replaced or cancelled since it fired, so that the agent must not be woken
+   */
   wake(wire: string): boolean {
     return this.#timers.wake(wire);
   }

@@ -20,7 +20,7 @@ export function effectList(emission: Exclude<Emission, Deferred>, agent: string,
   for (const effect of list) {
     const fault = faultOf(effect);
     if (fault === undefined) continue;
-    // Errors must not contain the app's data.
+    // The error quotes the invalid effect, but without its payload: errors must not contain the app's data.
     const value =
       typeof effect === 'object' && effect !== null ? { ...effect, data: undefined, value: undefined } : effect;
     throw new HearsayError('HEARSAY_BAD_EFFECT', {
@@ -100,14 +100,18 @@ const RULES: { readonly [T in Effect['type']]: Readonly<Record<string, FieldRule
 };
 
 const TYPES: readonly string[] = Object.keys(RULES);
-/** `RULES` as arrays, which are faster to iterate. */
+/**
+ * The validation rules for the fields of each effect type, converted from objects to arrays, which are faster to
+ * iterate.
+ */
 const RULE_LISTS: ReadonlyMap<string, readonly (readonly [field: string, rule: FieldRule])[]> = new Map(
   Object.entries(RULES).map(([type, rules]) => [type, Object.entries(rules)]),
 );
 
 /**
- * @returns the rule that the effect breaks, worded to complete the error's "effects whose …"; `undefined` for a valid
- *   effect
+ * Validates one effect.
+ * @returns the rule that the effect breaks, worded to follow "effects whose" in an error message; `undefined` for a
+ *   valid effect
  */
 function faultOf(effect: Effect): string | undefined {
   const rules = typeof effect === 'object' && effect !== null ? RULE_LISTS.get(effect.type) : undefined;
@@ -132,7 +136,7 @@ function isTyped(value: unknown): boolean {
 }
 
 function isText(value: unknown, maxBytes: number): boolean {
-  // A UTF-16 unit takes three bytes at most, so short texts need not be measured.
+  // A UTF-16 code unit takes at most three bytes in UTF-8, so the bytes of a short text need not be counted.
   return (
     typeof value === 'string' && value !== '' && (value.length * 3 <= maxBytes || Buffer.byteLength(value) <= maxBytes)
   );

@@ -14,7 +14,7 @@ interface Batch {
    * each incarnation (run) of the agent.
    */
   readonly events: EndedEvent[];
-  /** The number of all events in the batch, including those that `events` omits. */
+  /** The number of all events in the batch. `events` lists only those that need work after the commit. */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
   readonly saves: ValueChange[];
@@ -42,8 +42,9 @@ export class Commits {
 
   /**
    * @param keepsRumors whether rumor ids are added to the seen-set on disk
-   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. It is
-   *   skipped for an event without a callback or outgoing effects that follows one of the same batch and run
+   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. An event
+   *   without a callback or outgoing effects is skipped, unless it is the first in its batch or the first since the
+   *   agent restarted
    */
   constructor(
     agent: string,

@@ -32,7 +32,10 @@ export class Timers {
     return [...this.#waiting].map(([wire, { atMs }]) => ({ wire, atMs }));
   }
 
-  /** Whether setting this timer would raise {@link size}. */
+  /**
+   * Whether setting a timer on this wire would add to the agent's count of timers. Replacing a timer does not, nor does
+   * a timer on a wire that is reserved for wrappers such as `withGossip`.
+   */
   isNew(wire: string): boolean {
     return !isReserved(wire) && !this.#waiting.has(wire);
   }
@@ -55,7 +58,10 @@ export class Timers {
     this.#waiting.set(wire, { atMs, cancel });
   }
 
-  /** Marks a timer that was overdue when the process started. Call {@link fire} for it afterwards. */
+  /**
+   * Registers a saved timer that was already overdue when the process started, without firing it. The caller fires it
+   * later with {@link fire}.
+   */
   markDue(wire: string): void {
     this.#due.add(wire);
   }
@@ -64,7 +70,10 @@ export class Timers {
     this.#fire(wire);
   }
 
-  /** @returns `false` if the timer was replaced or cancelled since it fired */
+  /**
+   * Consumes a timer that has fired, just before the agent's `onWake` runs.
+   * @returns `false` if the timer was replaced or cancelled since it fired, so that the agent must not be woken
+   */
   wake(wire: string): boolean {
     return this.#due.delete(wire);
   }

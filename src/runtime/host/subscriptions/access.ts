@@ -12,12 +12,18 @@ export interface Access {
 
 /** The agents that every node runs, so their refusal reasons cannot reveal which apps a node runs. */
 const ALWAYS_RUNNING: readonly string[] = ['carrier', 'pals'];
-/** The bound on a poke to an agent in `ALWAYS_RUNNING`. The longest valid one has about 130 bytes. */
+/**
+ * The size limit of a peer's poke to a built-in agent that every node runs, such as `pals`. The longest valid one has
+ * about 130 bytes.
+ */
 const MAX_OWN_POKE_BYTES = 256;
 /** Refusal reasons that would reveal that an agent runs. A peer that is not a pal gets `forbidden` instead. */
 const REVEALING: readonly string[] = ['failed', 'gossip-forbidden', 'gossip-rejected', 'not-open', 'overloaded'];
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` if `open` does not hold lists of strings */
+/**
+ * Reads an agent's field `open`, which lists the marks that peers may poke and the paths that they may watch.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if these are not lists of strings
+ */
 export function accessOf(name: string, { open }: Agent): Access {
   const lists = { pokes: open?.pokes ?? [], paths: open?.paths ?? [] };
   for (const [field, list] of Object.entries(lists)) {
@@ -41,8 +47,8 @@ export function isOpenPath({ paths }: Access, path: string): boolean {
 }
 
 /**
- * The refusal reason that is sent to a peer. Strangers cannot tell a running agent from one that does not run, unless
- * the agent gives reasons of its own.
+ * The refusal reason that is sent to a peer. For a peer that is not a pal, the runtime's own reasons become
+ * `forbidden`, so that it cannot tell whether the agent runs. Reasons that the agent itself gave pass unchanged.
  */
 export function refusalFor(isPal: boolean, agent: string, refused: string | undefined): string | undefined {
   if (refused === undefined || isPal || ALWAYS_RUNNING.includes(agent)) return refused;

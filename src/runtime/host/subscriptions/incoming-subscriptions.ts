@@ -38,7 +38,10 @@ export class Subscriber {
   #waiting: OutgoingFact[] = [];
   #endings: ((how: Ending) => void)[] = [];
   #ending: Ending = 'left';
-  /** The incarnation (run) of the agent that accepted the subscription. After a restart, `onLeave` is not called. */
+  /**
+   * A token for the run of the agent that accepted the subscription. If the agent has restarted since, the token
+   * differs, and its `onLeave` is not called.
+   */
   acceptedBy: object | undefined;
   /** Receives the subscriber's frames of Acks and Wants. */
   receipts: (frame: Uint8Array) => void = () => undefined;

@@ -5,7 +5,10 @@ import type { Mark, MarkedData } from '../../../base/agent.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import { encodeToSend } from '../../../marks/payload.ts';
 
-/** Room for everything that a poke adds to the largest rumor (our choice, generous). */
+/**
+ * The bytes by which a payload on a link may exceed `limits.maxPayloadBytes`, so that the largest rumor still fits when
+ * it is wrapped in a poke (our choice, generous).
+ */
 const HEADER_BYTES = 128;
 
 /** The largest payload that crosses a link, in bytes. */
@@ -21,7 +24,7 @@ export class OutgoingFact {
   #payload: Uint8Array | undefined;
   #fault: Error | undefined;
 
-  /** @param maxBytes the bound on the encoded payload. See {@link maxWireBytes} */
+  /** @param maxBytes the size limit of the fact's data when they are encoded for a link. See {@link maxWireBytes} */
   constructor({ mark, data }: MarkedData, maxBytes: number) {
     this.mark = mark;
     this.data = data;
