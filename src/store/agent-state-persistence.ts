@@ -35,7 +35,8 @@ export class AgentNumbers {
   read(agent: string, value: Uint8Array): void {
     const [number] = value;
     this.#numbers.set(agent, number);
-    // Database schema 1 had no agent numbers. The agent gets a number with its next commit.
+    // Database schema 1 did not store the number by which the seen-log refers to an agent. The agent gets one with its
+    // next commit.
     if (number === undefined) return;
     this.#written.add(agent);
     this.#last = Math.max(this.#last, number);
@@ -70,7 +71,9 @@ export class AgentNumbers {
     this.#written.add(agent);
   }
 
-  /** Marks all agent numbers as unwritten, so that they are written again. Call it after the database was wiped. */
+  /**
+   * Notes that the database was wiped, so that the number by which the seen-log refers to each agent is written again.
+   */
   lost(): void {
     this.#written.clear();
   }
@@ -106,12 +109,14 @@ export class PreloadedStates {
     this.#states.set(agent, state);
     this.#bytes += key.length + (value?.length ?? 0);
     apply(state, part, name, value);
-    // The cache is full, so this agent's state would be incomplete. The agent will be read from the database instead.
+    // The cache of preloaded agent states is full, so this agent's state would be incomplete. It will be read from the
+    // database instead.
     if (this.#bytes > MAX_PRELOADED_BYTES) this.#states.delete(agent);
   }
 
   /**
-   * Removes and returns an agent's state. Also call it when the agent's state changes, to invalidate the cached copy.
+   * Removes an agent's preloaded state from the cache, and returns it. Also call this when the agent's state changes,
+   * to invalidate the cached copy.
    * @returns `undefined` if the state must be read from disk
    */
   take(agent: string): PreloadedState | undefined {

@@ -91,7 +91,10 @@ export class LevelStore implements Store {
   #closing: Promise<void> | undefined;
   #recovering: Promise<void> | undefined;
   #isEmptied = false;
-  /** A copy of the values of `readMeta` and `writeMeta`, which are written again if a browser wipes the database. */
+  /**
+   * A copy of the values that belong to the node itself, such as the address book, so that they can be written again if
+   * a browser wipes the database.
+   */
   readonly #values = new Map<string, Uint8Array>();
   readonly #unpurged = new Map<string, object>();
   #purger: Promise<Purger | undefined> | undefined;
@@ -279,8 +282,9 @@ export class LevelStore implements Store {
   }
 
   /**
-   * If a browser has wiped the database, writes the node's values again, and asks the agents to do the same. Does
-   * nothing while a group commit is being written, whose completion calls this method again.
+   * If a browser has wiped the database, writes the node's own values, such as the address book, again from RAM, and
+   * asks the agents to rewrite their state. Does nothing while a group commit is being written, whose completion calls
+   * this method again.
    */
   #refill(): void {
     if (!this.#isEmptied || this.#writing !== undefined) return;
@@ -390,7 +394,8 @@ export class LevelStore implements Store {
     this.#compaction.saveState();
     await this.flush();
     await (await this.#purger)?.close();
-    // Discards the values of `writeMeta` that wait for a retry after a failed write, since no commit will follow.
+    // Discard the node-wide values (`writeMeta`) that still wait for a retry after a failed write: the store is
+    // closing, so no commit will follow.
     this.#openBatch = this.#newBatch();
     await this.#writeBehind.close();
     await this.#ids.idle();
@@ -453,8 +458,8 @@ export class LevelStore implements Store {
 
   /**
    * Replays the journal.
-   * @param checkpoint a lower bound for the position of the next record
-   * @param from the database has all changes before this position
+   * @param checkpoint the journal position that the database recorded last. New records are written at or after it
+   * @param from changes are replayed from this position on, since the database has all earlier ones
    * @param needed no record before this position has to be read
    * @returns the number of corrupt bytes
    */

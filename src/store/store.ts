@@ -72,8 +72,8 @@ export interface RumorPart {
   /** This part's offset in the agent's rumor log: the total length of the earlier parts still in the journal. */
   readonly offset: number;
   /**
-   * The first two bytes of this part of the rumor log, as a little-endian number. From them the caller recognises a
-   * part that begins with a checkpoint, without reading it.
+   * The first two bytes of the rumor log entries that one `append` wrote, as a little-endian number. They tell whether
+   * the entries begin with a checkpoint, so recovery finds the newest checkpoint without reading them all.
    */
   readonly head: number;
 }

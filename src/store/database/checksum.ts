@@ -16,8 +16,8 @@ export function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
 }
 
 /**
- * Writes the checksum into the last {@link CHECKSUM_BYTES} of `padded`, which must be free. Unlike `withChecksum`, this
- * function does not copy the value, which may be large.
+ * Writes a value's checksum in place: `padded` is the value, followed by {@link CHECKSUM_BYTES} spare bytes. Unlike
+ * `withChecksum`, this function does not copy the value, which may be large.
  */
 export function writeChecksum(key: Uint8Array, padded: Uint8Array): void {
   const length = padded.length - CHECKSUM_BYTES;

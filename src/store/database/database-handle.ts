@@ -31,6 +31,6 @@ export interface DatabaseHandle {
 export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release'> {
   /** The table files that the repair removed from the database. */
   readonly lost: readonly string[];
-  /** The folder that now holds the lost files, if there are any. */
+  /** The folder to which the repair moved the table files that it removed from the database, if there are any. */
   readonly kept: string | undefined;
 }

@@ -28,8 +28,8 @@ export async function holdFolder(folder: string): Promise<() => void> {
   if (held.has(name)) throw taken;
   held.add(name);
   const release = (): void => void held.delete(name);
-  // The set `held` can miss a node of this process: a worker thread has its own set, and a mounted folder has two real
-  // paths.
+  // Also ask the operating system, because the in-memory set of locked folders can miss a node of this process: a
+  // worker thread has its own set, and a mounted folder has two real paths.
   if (!(await isLockedHere(join(folder, LOCK_FILE)))) return release;
   release();
   throw taken;

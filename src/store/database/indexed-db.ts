@@ -127,7 +127,10 @@ export async function moveAside(dir: string, suffix: string): Promise<string> {
   return kept;
 }
 
-/** The reverse of {@link moveAside}. */
+/**
+ * Restores a corrupt database from the copy `kept` that {@link moveAside} made, for when no new database could be
+ * created.
+ */
 export async function moveBack(dir: string, kept: string): Promise<void> {
   const copy = await open(kept);
   const { db, release } = await openDir(dir, false);

@@ -89,7 +89,7 @@ export function journalKey(position: number): Uint8Array {
   return key;
 }
 
-/** The reverse of {@link journalKey}. */
+/** Reads the journal position from the database key of a journal record. */
 export function journalPosition(key: Uint8Array): number {
   const view = new DataView(key.buffer, key.byteOffset, key.byteLength);
   return view.getUint32(1) * TWO_TO_32 + view.getUint32(5);
@@ -128,7 +128,10 @@ export function logKey({ bucket, sequence }: LogPosition): Uint8Array {
 /** The first key after the seen-log. */
 export const LOG_END: Uint8Array = Uint8Array.of(LETTER.ids + 1);
 
-/** The reverse of {@link logKey}; `undefined` if the key has another length. */
+/**
+ * Reads the seen-log position from the database key of a batch of rumor ids; `undefined` if the key has the wrong
+ * length.
+ */
 export function logPosition(key: Uint8Array): LogPosition | undefined {
   if (key.byteLength !== LOG_KEY_BYTES) return undefined;
   const view = new DataView(key.buffer, key.byteOffset, key.byteLength);
@@ -147,15 +150,15 @@ export function valueKey(key: string): Uint8Array {
   return bytes;
 }
 
-/** The reverse of {@link valueKey}. */
+/** Reads the name from the database key of a value that belongs to the node itself, not to an agent. */
 export function valueName(key: Uint8Array): string {
   return readText(key, 1);
 }
 
 /**
  * The database key of an agent's entry.
- * @param part a value of {@link AgentPart}
- * @param name a saved value's key or a timer's wire; empty for `ran` and `handed`
+ * @param part the kind of entry: a value of {@link AgentPart}
+ * @param name a saved value's key or a timer's wire; empty for the kinds of which an agent has only one entry
  */
 export function agentKey(agent: string, part: number, name = ''): Uint8Array {
   const head = 5 + 2 * agent.length;
@@ -195,15 +198,18 @@ export function agentOf(key: Uint8Array): string {
   return readText(key.subarray(0, 5 + 2 * length), 5);
 }
 
-/** The reverse of {@link agentKey}, for a key of that agent. */
+/**
+ * Splits a database key of `agent` into the kind of entry ({@link AgentPart}), and the name of the saved value or
+ * timer.
+ */
 export function agentPart(agent: string, key: Uint8Array): { readonly part: number; readonly name: string } {
   const head = 5 + 2 * agent.length;
   return { part: key[head] ?? 0xff, name: readText(key, head + 1) };
 }
 
 /**
- * Writes a big-endian number. A `DataView` is slow for a short array, because asking for its `buffer`
- * makes V8 move it off the heap.
+ * Writes a big-endian number without a `DataView`. A `DataView` needs the array's `buffer`, and reading that makes V8
+ * move a short array off its heap, which is slow.
  */
 export function writeUint32(into: Uint8Array, at: number, value: number): void {
   for (let i = 0; i < 4; i += 1) into[at + i] = value >>> (24 - 8 * i);

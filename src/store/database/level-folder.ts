@@ -136,7 +136,10 @@ export async function moveAside(dir: string, suffix: string): Promise<string> {
   return kept;
 }
 
-/** Undoes {@link moveAside}, for when no new database could be created. */
+/**
+ * Gives a corrupt database's folder, which {@link moveAside} renamed to `kept`, its original name again, for when no
+ * new database could be created.
+ */
 export async function moveBack(dir: string, kept: string): Promise<void> {
   await renameHeld(dir, basename(kept), DATABASE_FOLDER);
 }
@@ -144,7 +147,8 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
 async function renameHeld(dir: string, from: string, to: string): Promise<void> {
   const folder = join(dir, DATABASE_FOLDER);
   await withStoreErrors(dir, async () => {
-    // The lock needs a folder. When a move is undone, the new database may have failed before it created one.
+    // The lock file is inside the database's folder. That folder may be missing if a corrupt database was moved aside,
+    // and its replacement failed to start.
     await makeDirectory(folder);
     const letGo = await holdFolder(folder);
     try {
@@ -190,7 +194,7 @@ async function checkFiles(folder: string): Promise<boolean> {
   }
   const current = await readFile(join(folder, 'CURRENT'), 'latin1');
   const [manifest] = /^MANIFEST-[0-9]+(?=\n$)/.exec(current) ?? [];
-  // LevelDB itself reports any other content of CURRENT as corruption.
+  // CURRENT names LevelDB's manifest file. If it holds no such name, LevelDB itself reports the corruption.
   if (manifest !== undefined && !files.includes(manifest)) throw damage(`the file ${manifest} is missing`);
   // Once a database was opened, it always has LevelDB's write-ahead log, a `.log` file. If that file is missing, the
   // last writes are lost.

@@ -12,7 +12,7 @@ export interface Rescue {
   readonly kept: string | undefined;
 }
 
-/** Wraps the report in a `HEARSAY_STORE_DAMAGED` error. */
+/** Creates the `HEARSAY_STORE_DAMAGED` error that tells the user how a corrupt database was repaired or set aside. */
 export function rescued(rescue: Rescue, cause?: unknown): HearsayError {
   const { found, outcome, lost, kept } = rescue;
   const result =

@@ -88,7 +88,8 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
           return resolve(unlock);
         }
         database.close();
-        // Another tab created the lock's database first, and so holds the lock. This tab queues for it again.
+        // Another tab was first to create the IndexedDB database that serves as the lock, and so holds the lock. This
+        // tab waits again, by requesting that database's deletion.
         if (!hasGivenUp) remove();
       };
     };

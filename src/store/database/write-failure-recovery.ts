@@ -44,9 +44,9 @@ export class Reopener {
    */
   #left = '';
   /**
-   * Set during a reopening, which releases LevelDB's file lock, so that another process could take the folder. The
-   * promise resolves when this node holds the folder again, and rejects if it cannot. Nothing may be written in
-   * between.
+   * Set while the database is being reopened. LevelDB's file lock is released meanwhile, so another process could take
+   * the folder, and nothing may be written. The promise resolves when this node holds the lock again, and rejects if it
+   * cannot.
    */
   absence: Promise<void> | undefined;
 

@@ -59,8 +59,8 @@ export class JournalFile implements Journal {
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
    * @param secret masks the record headers, see record.ts
-   * @param folder its `absence` is a promise while LevelDB's lock on the directory is released, and writes wait for it.
-   *   See database/write-failure-recovery.ts
+   * @param folder tells whether this node holds the directory's lock. While LevelDB is being reopened it does not, and
+   *   writes wait for the promise `folder.absence`. See database/write-failure-recovery.ts
    */
   constructor(
     dir: string,

@@ -54,7 +54,10 @@ export interface Journal {
 /** The division of a journal into segments of equal size. The oldest segment is dropped as a whole. */
 export interface SegmentPlan {
   readonly bytes: number;
-  /** The number of segments that the journal retains. A surplus segment stays until nothing in it is needed. */
+  /**
+   * The number of segments that the journal normally retains. Older segments beyond this number are dropped, but only
+   * once nothing in them is needed.
+   */
   readonly usual: number;
 }
 

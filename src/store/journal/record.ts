@@ -54,7 +54,11 @@ export interface EncodedRecord {
   readonly rumorsAt: readonly number[];
 }
 
-/** Encodes a record. @param secret a number below 2^32 that only this node knows */
+/**
+ * Encodes a journal record.
+ * @param secret a number below 2^32 that only this node knows. It masks the header, so that a peer cannot forge a
+ *   record inside a rumor
+ */
 export function encodeRecord(record: JournalRecord, secret: number): EncodedRecord {
   const writer = new RecordWriter(copiedBytesOf(record));
   for (const operation of record.operations) {
@@ -108,7 +112,10 @@ class RecordWriter {
   length: number = HEAD_BYTES;
   readonly #copied: Uint8Array;
   readonly #pieces: Uint8Array[] = [];
-  /** The bytes of `#copied` from `#from` to `#at` are written, but not yet appended to `#pieces`. */
+  /**
+   * The range from `#from` to `#at` of the buffer for headers and small values (`#copied`) is filled, but not yet in
+   * the list of the record's output buffers (`#pieces`).
+   */
   #from = 0;
   #at = HEAD_BYTES;
 
@@ -209,7 +216,10 @@ export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
 
 /** Receives the entries of one record. The bytes are views, not copies. */
 export interface JournalVisitor {
-  /** Receives a put or a delete. This handler and `ids` are optional: entries without one are skipped at no cost. */
+  /**
+   * Receives a put or a delete of a database key. This callback and `ids` are optional: if one is absent, its entries
+   * are skipped without being decoded.
+   */
   operation?(operation: Operation): void;
   ids?(records: Uint8Array): void;
   /** Receives an addition to an agent's rumor log. @param offset the offset of `part` in the record */

@@ -122,7 +122,8 @@ export class WriteBehind {
    * @returns the checkpoint: the journal position before which the database has all changes
    */
   async sync(): Promise<number> {
-    // A failing database is retried by the timer, once a second, and not each time that a segment could be dropped.
+    // While the database fails, leave the retries to the timer, once a second. Otherwise each attempt to truncate the
+    // journal would cause another.
     if (!this.#hasFailed) await this.#exclusively(() => this.#write(true));
     return this.#checkpoint;
   }
@@ -213,8 +214,8 @@ export class WriteBehind {
 
 /** Converts a binary key to a string, for use in a `Map`. */
 export function nameOf(key: Uint8Array): string {
-  // A short key avoids `key.buffer`: V8 keeps a typed array of up to 64 bytes on its heap, and reading `buffer` makes
-  // V8 move it off the heap, which is slow.
+  // Convert a short key without reading `key.buffer`: V8 keeps a typed array of up to 64 bytes on its heap, and reading
+  // `buffer` makes V8 move it off the heap, which is slow.
   if (key.length <= 64) return String.fromCharCode.apply(undefined, key as unknown as number[]);
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }

@@ -28,9 +28,9 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
   for (const agent of agents) {
     const range = [agentKey(agent, 0), agentEnd(agent), KEYS] as const;
     await level.compactRange(...range);
-    // A table flushed from the memtable has every version of a key, and LevelDB rewrites a bottom-level table only to
-    // merge another into it. So rewriting the agent's first and last key creates a table that spans all its keys, and
-    // forces that merge.
+    // Old values can survive one compaction: a table file flushed from the memtable has every version of a key, and
+    // LevelDB rewrites a bottom-level table only to merge another into it. Writing the agent's first and last key again
+    // creates a table that spans all its keys, so the second compaction must do that merge.
     await write(port, () => boundsOf(db, agent));
     await level.compactRange(...range);
   }
@@ -45,8 +45,9 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
 }
 
 /**
- * Throws if the seen-log is being read, since an iterator pins the tables and values of its snapshot. Iterators over
- * the state of agents need no check: they are serialised with the purge's writes.
+ * Waits for running deletes and merges of the seen-log, and throws if the seen-log is still being read: an open
+ * iterator keeps LevelDB from deleting the files that hold erased values. Iterators over the state of agents need no
+ * check, since they are serialised with the purge's writes.
  */
 async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
   await ids.idle();
@@ -54,8 +55,9 @@ async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
 }
 
 /**
- * The operations that rewrite an agent's first and last key with their current values. If the last key, `handed`, is
- * absent, it is written as 0, which means the same.
+ * The operations that write an agent's first and last database key again, unchanged, which forces LevelDB to compact
+ * all keys between them. The last key holds the agent's cursor in its rumor log. If absent, it is written as 0, which
+ * means the same.
  */
 async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
   const [first, last] = [agentKey(agent, AgentPart.ran), agentKey(agent, AgentPart.handed)];

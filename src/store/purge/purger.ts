@@ -47,7 +47,10 @@ export class Purger {
     this.#budget = new TokenBucket(1000 / PURGE_INTERVAL_MS, PURGE_BURST - 1, port.now());
   }
 
-  /** Schedules a purge of deleted values from the files. Call it after each change of `unpurged`. */
+  /**
+   * Schedules a purge of deleted values from the files. Call it after each change of the list of agents that await a
+   * purge (`unpurged`).
+   */
   wake(): void {
     if (this.#isClosed || this.#timer !== undefined || this.#port.unpurged.size === 0) return;
     this.#timer = unref(setTimeout(() => void (this.#running = this.#run()), PURGE_DELAY_MS));
@@ -82,8 +85,8 @@ export class Purger {
       await scrubJournal(port, [...due.keys()], end);
       await compactAgents(port, [...due.keys()]);
     } catch {
-      // The agents stay in `unpurged`, so the next purge retries. The error needs no report here, since ordinary
-      // commits report a failing disk.
+      // The agents stay on the list of those that await a purge, so the next purge retries. The error needs no report
+      // here, since ordinary commits report a failing disk.
       return;
     }
     for (const [agent, stamp] of due) if (port.unpurged.get(agent) === stamp) port.unpurged.delete(agent);

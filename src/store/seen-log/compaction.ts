@@ -19,8 +19,8 @@ const loadMerging = /* @__PURE__ */ lazily(() => import('./merge-batches.ts'));
 /** How often expired rumor ids are deleted. Our choice: often enough, since ids expire in six-hour buckets. */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
 /**
- * The fraction by which the seen-log may exceed `maxSeen` before truncation. Our choice: 1.6 % more disk, and few
- * deletes.
+ * The fraction by which the seen-log may hold more ids than the seen-set's limit (`maxSeen`) before it is truncated.
+ * Our choice: 1.6 % more disk, and few deletes.
  */
 const SLACK = 1 / 64;
 /**
@@ -29,13 +29,13 @@ const SLACK = 1 / 64;
  */
 const MERGE_EVERY = 8_192;
 /**
- * A batch of the seen-log with at least this many id records is not worth merging. Our choice: two smaller batches make
- * at most a full one.
+ * A batch of the seen-log with at least this many id records is not worth merging. Our choice: half of the size at
+ * which merging stops, so two smaller batches fit into about one merged batch.
  */
 const LARGE_BATCH: number = MERGE_EVERY / 2;
 /**
- * The whole seen-log is merged once it has more than this many records for each of the `maxSeen` ids. Our choice: twice
- * the two records that an id usually needs.
+ * The whole seen-log is merged into one record for each id once it has more than this many times as many records as the
+ * seen-set may hold ids (`maxSeen`). Our choice: twice the two records that an id usually needs.
  */
 const MAX_RECORDS_PER_ID = 4;
 /** The key under which the node saves the {@link CompactionState}, as two u32. */
@@ -45,8 +45,8 @@ const STATE_BYTES = 8;
 /** The state that compaction saves every hour and at closing, for the next start. */
 export interface CompactionState {
   /**
-   * The time by which rumor ids expire, in six-hour buckets since 1970. It follows the wall clock at a limited rate, so
-   * that a clock jump does not empty the seen-set.
+   * The clock against which rumor ids expire, in six-hour buckets since 1970. It follows the wall clock at a limited
+   * rate, so that a clock jump does not empty the seen-set.
    */
   readonly expiryBucket: number;
   /** The size of the seen-set, so that the next start can preallocate it. */
@@ -135,7 +135,8 @@ export class Compaction {
   committed(records: number): void {
     this.added(records);
     this.#truncate();
-    // A large batch of ids counts as merged already, unless smaller batches before it are waiting for a merge.
+    // Merging only serves to combine small batches of ids. So skip a batch that is already large, unless smaller
+    // batches before it are waiting for a merge.
     if (records === this.#unmerged && records >= LARGE_BATCH && !this.#isLong && !this.#merging) {
       this.#unmerged = 0;
       this.#mergedTo = this.#port.sequence.next;

@@ -13,7 +13,10 @@ const NONE = new Uint8Array(0);
 export class GrowableBuffer {
   #bytes: Uint8Array = NONE;
   #length = 0;
-  /** The initial capacity of the next backing array, predicted from the size of the last `take`. */
+  /**
+   * The initial capacity of the next backing array, predicted from how many bytes the buffer held when it was last
+   * emptied.
+   */
   #first = FIRST_BYTES;
 
   /** How many bytes were appended. */
@@ -36,8 +39,8 @@ export class GrowableBuffer {
 
   /**
    * Returns the appended bytes, followed by space for a checksum, and empties the buffer. A backing array that is at
-   * least half full is not copied, since it may have megabytes. An emptier one is copied: an in-memory database would
-   * retain the whole array, which is 60 times as large as a batch of one id.
+   * least half full is not copied, since it may have megabytes. From a less full one the bytes are copied, because
+   * otherwise an in-memory database would retain the whole array, which is 60 times as large as a batch of one id.
    */
   take(): Uint8Array {
     const length = this.#length + CHECKSUM_BYTES;

@@ -27,7 +27,10 @@ const READ_BYTES: number = 256 * 1024;
 interface Run {
   readonly bucket: number;
   readonly keys: Uint8Array[];
-  /** The offset in `merged` of each id's record. */
+  /**
+   * Maps each rumor id to the offset of its record in the output buffer `merged`, so that further records of that id
+   * are merged into it.
+   */
   readonly records: IdRing<{ readonly at: Uint32Array }>;
   readonly merged: GrowableBuffer;
   read: number;

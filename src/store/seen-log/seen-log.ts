@@ -16,7 +16,9 @@ const READ_AHEAD_BYTES: number = 1024 * 1024;
  * changes.
  */
 export class SeenLog {
-  /** The number of unfinished iterations of {@link entries}. */
+  /**
+   * The number of scans of the seen-log ({@link entries}) that are in progress. Each holds a database iterator open.
+   */
   readers = 0;
   readonly #db: Database;
   /**

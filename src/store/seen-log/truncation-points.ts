@@ -1,6 +1,7 @@
 /**
- * Finds the prefix of the seen-log that can be deleted. The seen-log is in commit order, and the seen-set in arrival
- * order. A truncation point links the two: once the first `added` ids are evicted, nothing before `end` is needed.
+ * Finds the prefix of the seen-log that can be deleted. The seen-log on disk is in commit order, and the seen-set in
+ * RAM evicts in arrival order. A truncation point links the two: it pairs a count of ids with a position in the
+ * seen-log, and once the seen-set has evicted that many ids, nothing before that position is needed.
  */
 import type { LogPosition } from '../database/key-layout.ts';
 
@@ -12,8 +13,8 @@ interface TruncationPoint {
 export class TruncationPoints {
   readonly #step: number;
   /**
-   * The candidate positions for truncating the seen-log, oldest first: at most one for every `step` ids in the
-   * seen-set, plus one.
+   * The candidate positions for truncating the seen-log, oldest first. They are at least `#step` ids apart, which
+   * bounds the list by the size of the seen-set.
    */
   readonly #list: TruncationPoint[] = [];
   #last = 0;
@@ -27,8 +28,9 @@ export class TruncationPoints {
   }
 
   /**
-   * Notes a truncation point: before `end`, the seen-log holds only the first `added` ids that entered the seen-set.
-   * Does nothing if the previous point is fewer than `step` ids back.
+   * Notes a position, `end`, at which the seen-log can be truncated later. Does nothing if fewer than `step` ids were
+   * added since the previous such position.
+   * @param added how many ids have ever entered the seen-set. The seen-log holds no later ids before `end`
    */
   note(added: number, end: LogPosition): void {
     if (added - this.#last < this.#step) return;
@@ -37,8 +39,9 @@ export class TruncationPoints {
   }
 
   /**
-   * Removes the truncation points whose ids have all left the seen-set, given that its first `dropped` ids have.
-   * @returns the position before which the seen-log can be deleted, or `undefined` if no new point is reached
+   * Finds how far the seen-log can be truncated, and removes the truncation points up to there.
+   * @param dropped how many ids have ever left the oldest end of the seen-set
+   * @returns the position before which the seen-log can be deleted, or `undefined` if it has not advanced
    */
   takeReached(dropped: number): LogPosition | undefined {
     let end: LogPosition | undefined;

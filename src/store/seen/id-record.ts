@@ -33,12 +33,15 @@ export function packSeen({ hops, delivered, relayed }: Seen): number {
   return (hops << 4) | (relayed ? RELAYED : 0) | (delivered ? DELIVERED : 0);
 }
 
-/** The reverse of {@link packSeen}; one frozen object for each state. */
+/** Decodes the byte that holds a seen-set entry's hop count and flags. Equal bytes give the same frozen object. */
 export function unpackSeen(state: number): Seen {
   return STATES[state & 0xff]!;
 }
 
-/** Merges two state bytes: the higher hop count wins, and flags stay set. */
+/**
+ * Merges two states of one seen-set entry, each packed into a byte: the higher hop count wins, and the flags
+ * `delivered` and `relayed` stay set.
+ */
 export function mergeStates(a: number, b: number): number {
   return Math.max(a & HOPS, b & HOPS) | ((a | b) & FLAGS);
 }

@@ -117,8 +117,8 @@ export class IdRing<C extends Columns> {
   }
 
   /**
-   * Adds the id that was last looked up and not found. The caller must set the columns, which still hold the values of
-   * the slot's former id.
+   * Adds the id that was last looked up and not found. The caller must set the id's associated values (`columns`),
+   * which are still those of the slot's former id.
    * @returns the id's slot
    */
   add(): number {

@@ -81,7 +81,7 @@ export async function* exportSeen(dir: string, agent: string): AsyncGenerator<st
 }
 
 /**
- * The reverse of {@link exportSeen}.
+ * Adds the lines of JSON that {@link exportSeen} made to an agent's seen-set in the directory `dir`.
  * @returns the number of entries
  * @throws HearsayError as {@link restoreSeen} and {@link openStore}
  */

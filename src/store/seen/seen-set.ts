@@ -19,8 +19,8 @@ import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
  */
 const FAIR_BUCKETS: number = (24 * 60 * 60 * 1000) / BUCKET_MS;
 /**
- * The most slots that are scanned for an id to evict of the peer that sent the most ids. If none is found, the oldest
- * id is evicted. Our choice: the scan takes 10 microseconds.
+ * Fair eviction looks for an id from the peer that sent the most ids, and scans at most this many slots for one. If it
+ * finds none, the oldest id is evicted. Our choice: the scan takes 10 microseconds.
  */
 const MAX_SEARCHED = 1024;
 
@@ -54,9 +54,9 @@ export class SeenSet {
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * The cursor of the scan for an id to evict of the peer that sent the most ids, counted from the oldest id. The
-   * cursor is not reset when another peer takes the lead, since the slots that it has passed were just given to new
-   * ids.
+   * Where fair eviction resumes its scan for an id from the peer that sent the most ids, counted from the oldest id. It
+   * is not reset when another peer becomes the top sender, since the slots that the scan has passed were just given to
+   * new ids.
    */
   #searchFrom = 0;
   #added = 0;
@@ -114,7 +114,10 @@ export class SeenSet {
     this.#merge(this.#ring.find(entry.id), state, tag, bucket);
   }
 
-  /** Like {@link merge}, for a packed record (id-record.ts). */
+  /**
+   * Adds the id of an encoded id record (id-record.ts) to the set. If the id is known, the higher hop count wins, and
+   * flags stay set.
+   */
   mergeRecord(bytes: Uint8Array, at: number, bucket: number): void {
     this.#merge(this.#ring.findBytes(bytes, at), bytes[at + ID_BYTES]!, tagAt(bytes, at), bucket);
   }
@@ -191,8 +194,8 @@ export class SeenSet {
   }
 
   /**
-   * The time bucket of the oldest id: the last bucket that begins at or before that id, since empty buckets stay in the
-   * list.
+   * The six-hour time bucket in which the oldest id arrived. It need not be the first in the list, since a bucket stays
+   * listed after all its ids were evicted.
    */
   #oldestBucket(): number {
     const { dropped } = this;

@@ -22,7 +22,7 @@ export class SourceTags {
   readonly #key: IdHashKey;
   readonly #known: Map<PeerId, number> = new Map();
 
-  /** @param secret {@link SOURCES_SECRET_BYTES} random bytes */
+  /** @param secret the key of the hash function: {@link SOURCES_SECRET_BYTES} random bytes */
   constructor(secret: Uint8Array) {
     const view = new DataView(secret.buffer, secret.byteOffset, secret.byteLength);
     this.#key = [view.getUint32(0) | 1, view.getUint32(4) | 1];
