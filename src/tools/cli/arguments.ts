@@ -6,7 +6,7 @@ import { InvalidArgumentError, Option } from 'commander';
 /** The directory of the user's node, unless `--dir` or `HEARSAY_DIR` names another. */
 export const HOME: string = join(homedir(), '.hearsay');
 
-/** The values of {@link homeDirOption} and {@link jsonOption}. */
+/** The parsed values of `--dir` and `--json`, which most commands take. */
 export interface CommonOptions {
   readonly dir: string;
   readonly json?: true;

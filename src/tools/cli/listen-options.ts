@@ -7,11 +7,12 @@ import { wsTransport } from '../../transport/ws/ws.ts';
 import { friendPage, friendPageOf } from '../web/server/friend-page.ts';
 
 export const MAX_PORT = 65_535;
-/** The host alias that restricts a node to loopback. */
+/** The value of `--host-alias` that makes a node listen on loopback only. */
 export const LOCAL = 'localhost';
 
 /**
- * Builds the node's `listen` and `announce` options. Without a host alias, the node listens on all interfaces.
+ * Builds the node's `listen` and `announce` options. `alias` is the value of `--host-alias`, the host name or address
+ * at which peers reach this node. Without it, the node listens on all interfaces.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
  */
 export async function listenOptions(

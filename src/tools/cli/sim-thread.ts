@@ -25,7 +25,10 @@ type ThreadMessage =
   | { readonly type: 'result'; readonly result: SimulationResult }
   | { readonly type: 'refused'; readonly code: ErrorCode; readonly details: ErrorDetails };
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Runs a scenario of the simulator in a worker thread with a large heap.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` for an invalid scenario or option
+ */
 export async function simulateInThread(
   scenario: Scenario,
   { progress, ...options }: SimulateOptions,

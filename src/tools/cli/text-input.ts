@@ -15,8 +15,8 @@ export function textOf(bytes: Buffer): string {
 }
 
 /**
- * Decodes a stream as {@link textOf} does, but preserves its line endings. An overlong line is truncated to just over
- * the limit, so that {@link expectWholeLine} refuses it.
+ * Decodes a stream of UTF-8 or UTF-16, and preserves its line endings. An overlong line is truncated to just over the
+ * length limit, which bounds memory and still lets {@link expectWholeLine} refuse the line.
  */
 export function textStream(input: Readable): Readable {
   let decoder: TextDecoder | undefined;
@@ -51,7 +51,10 @@ export function textStream(input: Readable): Readable {
   );
 }
 
-/** @throws HearsayError `HEARSAY_TOO_LARGE` for a line that {@link textStream} has cut */
+/**
+ * Refuses a line of standard input that is over the length limit, and so may have been truncated while it was read.
+ * @throws HearsayError `HEARSAY_TOO_LARGE`
+ */
 export function expectWholeLine(text: string): void {
   if (text.length > MAX_LINE_CHARACTERS)
     throw new HearsayError('HEARSAY_TOO_LARGE', {

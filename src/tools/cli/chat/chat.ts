@@ -144,7 +144,7 @@ class ChatSession {
   #isOk = true;
   #hasSent = false;
 
-  /** @param waitMs how long the first line of a pipe waits for a friend to come online */
+  /** @param waitMs if standard input is a pipe, how long its first line is held back until another member is online */
   constructor(
     room: ChatGroup,
     addresses: readonly string[],
@@ -332,8 +332,8 @@ class ChatSession {
   }
 
   #warn(event: GroupEvent): void {
-    // `eventText` has no sentence for `not-saved` and `stopped`, but the user must see them: they mean that data is
-    // missing on this device.
+    // The shared wording of group events (`eventText`) omits `not-saved` and `stopped`. Print their raw reason instead,
+    // because they mean that data is missing on this device.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
     // `RoleCommands` reports a proposal for a new owner in more detail.

@@ -37,7 +37,11 @@ export class MemberCommands {
     return command === 'mute' ? `What ${name} says is hidden on all your devices.` : `You see again what ${name} says.`;
   }
 
-  /** @param isWarned whether the user was warned of offline members; `undefined` before the first confirmation */
+  /**
+   * Runs `/remove` or `/unfriend`, which the user confirms by typing it again. If members are offline, the user is
+   * warned and must confirm once more.
+   * @param isWarned whether that warning was shown; `undefined` if the command was typed for the first time
+   */
   async #remove({ id, name }: Person, isWarned: boolean | undefined, command: 'remove' | 'unfriend'): Promise<string> {
     const unfriend = command === 'unfriend';
     if (isWarned === undefined) {
@@ -55,7 +59,10 @@ export class MemberCommands {
     return `${unheardText(name, away)} To do it anyway, type the same again.`;
   }
 
-  /** @param typed the name of the next owner, which matters only if the leaving user owns the group */
+  /**
+   * Runs `/leave`, which the user confirms by typing it again.
+   * @param typed the name of the next owner, which matters only if the leaving user owns the group
+   */
   async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
     const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
     const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : findPerson(people, typed);

@@ -8,8 +8,8 @@ import type { ChatGroup } from '../../../node/control/chat-group-access.ts';
 import { payloadText } from '../../../base/util/payload-text.ts';
 
 /**
- * The most unsaved attachments that are retained for `/save`. `MAX_NAMES` is the most numbered file names that `/save`
- * tries to find a free one (our choices).
+ * The most unsaved attachments that the chat remembers for `/save`. If a file's name is taken, `/save` appends a
+ * number, and tries up to `MAX_NAMES` of them. Both are our choice.
  */
 const MAX_FILES = 100;
 const MAX_NAMES = 1_000;

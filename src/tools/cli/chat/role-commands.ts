@@ -35,7 +35,8 @@ export class RoleCommands {
     this.#last = now;
     if (roles === undefined) return [];
     const isNews = ({ id, me, role }: Person): boolean => {
-      // The first update has nothing to compare with, so report only if the user has the read-only role.
+      // The first member list has no earlier one to compare with, so report only that the user is a reader, who cannot
+      // write.
       if (before === undefined) return me && role === 'reader';
       return role !== (before.people.find((one) => one.id === id)?.role ?? role);
     };
@@ -49,7 +50,11 @@ export class RoleCommands {
     ];
   }
 
-  /** @returns the reply to the user: empty if a notice will follow, `undefined` if the command is not this class's */
+  /**
+   * Runs a slash command about roles.
+   * @returns the reply to the user: empty if the resulting change will be announced anyway, `undefined` if the command
+   *   is not about roles
+   */
   async run(command: string, about: string): Promise<string | undefined> {
     const [asked, people] = [this.#asked, this.#last?.people ?? []];
     this.#asked = undefined;

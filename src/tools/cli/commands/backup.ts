@@ -151,7 +151,7 @@ async function typedWords({ input }: Terminal): Promise<string> {
   let typed = '';
   for await (const text of createInterface({ input: textStream(input) })) {
     typed += `${text} `;
-    // A leading label such as `Words:` does not count as a word.
+    // Stop reading once the passphrase has all its words. A pasted label before them, such as `Words:`, does not count.
     if (typed.length > MAX_TYPED || (typed.replace(/^[^:]*:/, '').match(/\p{L}+/gu) ?? []).length >= WORDS) break;
   }
   // An open standard input would keep the process running.

@@ -60,7 +60,8 @@ export function addService(program: Command, terminal: Terminal): void {
     .option('--user <user>', 'the system user that runs it', 'hearsay')
     .action(async (options: ServiceOptions) => {
       await check(options);
-      // `hearsay` on the PATH is a symlink, which may lie where the service cannot read.
+      // Resolve the path: `hearsay` on the PATH is a symlink, which may be in a folder that the sandboxed service
+      // cannot read.
       const command = await realpath(process.argv[1]!);
       for (const text of unitOf(options, [process.execPath, command])) line(terminal, text);
       for (const path of [process.execPath, command].filter((each) => HIDDEN.test(each)))

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { env, platform } from 'node:process';
 
-/** Failures are ignored, because the command also prints the URL. */
+/** Opens a URL in the default browser. Failures are ignored, because `hearsay up` also prints the URL. */
 export function openInBrowser(url: string): void {
   const [program, ...args] = opener();
   if (program !== undefined)
@@ -12,7 +12,7 @@ export function openInBrowser(url: string): void {
 }
 
 function opener(): readonly string[] {
-  // Over SSH, the user's desktop is on another computer.
+  // Open no browser in an SSH session, since the user's desktop is on another computer.
   if (env['SSH_CONNECTION'] !== undefined) return [];
   if (platform === 'darwin') return ['open'];
   if (platform === 'win32') return ['rundll32', 'url.dll,FileProtocolHandler'];

@@ -14,7 +14,10 @@ import { CONFIG_PATH } from '../../../node/topics/admin-config-read.ts';
 export interface UpSettings {
   /** Seconds between random messages, 0 for none. */
   readonly period: number;
-  /** `true` acts as `--update`, and `all` as `--update-all`. */
+  /**
+   * Whether the node connects to the peers that it learns of from other peers: to about five with `true` (`--update`),
+   * and to all of them with `all` (`--update-all`).
+   */
   readonly update: boolean | 'all';
   /** Addresses to keep links to, besides those of `--connect`. */
   readonly connect: readonly string[];
@@ -25,7 +28,10 @@ export const MAX_PERIOD_S = 86_400;
 /** The most addresses in `connect` (our choice: more than anybody types). */
 const MAX_ADDRESSES = 32;
 
-/** Peer exchange for `--update-all`. */
+/**
+ * The node's side of peer exchange. With `--update-all`, a node asks its peers for the addresses of their peers, and
+ * connects to all of them.
+ */
 export interface PeerLists {
   linked(): readonly PeerId[];
   /** The address records that any peer may learn from this node. */

@@ -192,8 +192,9 @@ class UpSession {
   }
 
   /**
-   * Builds the peer exchange of `--update-all`. The node reveals peers only if `tell` is `anybody`, and only peers of
-   * the topic. It hides its pals, except those that `--connect` added.
+   * Builds the peer exchange by which nodes with `--update-all` learn each other's peers, to connect to all of them.
+   * The node reveals peers only if `tell` is `anybody`, and only peers of the topic. It hides its pals, except those
+   * that `--connect` added.
    */
   #peerLists(app: GossipApp<TopicMarks>): PeerLists {
     const [node, dialling] = [this.#node, this.#dialling];

@@ -96,7 +96,10 @@ export class VirtualTime {
   }
 }
 
-/** The number of simulations that are waiting in {@link idle}. */
+/**
+ * The number of simulations in this process that are waiting for their nodes to become idle. Each has one pending
+ * immediate, which must not be mistaken for a node's work.
+ */
 let waiting = 0;
 
 /**

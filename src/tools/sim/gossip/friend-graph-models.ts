@@ -109,14 +109,20 @@ export function randomRegular(nodes: number, degree: number, random: Random): Fr
  */
 const TWO_NUMBERS = /^\s*(\d+)[\s,;]+(\d+)(?![^\s,;])/;
 const QUOTED = /"[^"]*"/g;
-/** Column separators for names with spaces, each with the pattern of a cell. */
+/**
+ * The column separators of an edge list whose node names contain spaces, each with a regex that matches one column's
+ * value.
+ */
 const CELLS: readonly (readonly [string, RegExp])[] = [
   ['\t', /(?:"[^"]*"|[^\t])+/g],
   [';', /(?:"[^"]*"|[^;])+/g],
   [',', /(?:"[^"]*"|[^,])+/g],
 ];
 const WORDS = /(?:"[^"]*"|\S)+/g;
-/** A line with this many words and no separator is ambiguous: probably two full names, not two names and a remark. */
+/**
+ * A line of an edge list with this many words and no column separator is ambiguous: it is probably two names with
+ * spaces in them, not two one-word names and a remark.
+ */
 const TOO_MANY_WORDS = 4;
 /**
  * Limits of an edge list (our choices). Twice as many edges exhaust the heap, and much longer lines the regex stack.
