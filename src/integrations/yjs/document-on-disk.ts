@@ -28,7 +28,7 @@ const MAX_KEY_BYTES = 160;
 const MIN_ITEMS = 200;
 /** The document's update log is always compacted at this many items, which take 50 ms to load (our choice). */
 const MAX_ITEMS = 2_000;
-/** The approximate storage overhead of one item. */
+/** The approximate bytes that one item of the document's update log takes on disk in addition to its content. */
 const ITEM_OVERHEAD_BYTES = 100;
 /** A snapshot that was too large to save is retried after this time, or once it has shrunk (our choice). */
 const FULL_RETRY_MS = 10_000;
@@ -69,7 +69,10 @@ export class DocumentOnDisk {
     this.#prefix = `chain/${keyOf(name)}/`;
   }
 
-  /** @returns all updates on disk, in order; none if this instance has already read or written them all */
+  /**
+   * Reads the document's stored updates.
+   * @returns all updates on disk, in order; none if this instance has already read or written them all
+   */
   read(): readonly Uint8Array[] {
     const pieces = Object.entries(this.#group.saved(`${this.#name}/`)).filter(([key]) =>
       LEGACY_PIECE.test(key.slice(this.#name.length + 1)),
@@ -133,7 +136,8 @@ export class DocumentOnDisk {
       try {
         return await this.#add({ before: this.#head, isWhole: false, content: this.#port.merged(changes) });
       } catch {
-        // Later updates depend on the one that failed, so only a snapshot can follow.
+        // The append failed. Later Yjs updates depend on the unsaved ones, so a snapshot of the document is saved
+        // instead.
       }
     }
     this.#needsSnapshot = true;

@@ -39,9 +39,13 @@ export class HearsayProvider extends ProviderEmitter {
   #document: SharedDocument;
   #awareness: Awareness | undefined;
   #cursors: AwarenessSync | undefined;
-  /** Saves local edits while the provider is disconnected, when the shared document and the cursors are detached. */
+  /**
+   * Saves the app's edits to disk while the provider is disconnected from the group. `undefined` while it is connected.
+   */
   #draft: OfflineDraft | undefined;
-  /** Like `whenSynced`, but renewed each time that `connect` reattaches the document to the group. */
+  /**
+   * Resolves once the document has synced with the group. Replaced each time that `connect` reattaches the document.
+   */
   #joined: Promise<void>;
   #isConnected = true;
   #isSynced = false;
@@ -52,7 +56,8 @@ export class HearsayProvider extends ProviderEmitter {
   /** Connects at once. Several providers can share one name, and their documents then stay in sync. */
   constructor(group: AnyGroup, doc: Y.Doc, name?: string);
   /**
-   * @param isWatched whether to start {@link awareness} at once. `openDoc` has no use for it.
+   * The constructor for `openDoc`, which needs no Yjs awareness (cursors and selections).
+   * @param isWatched whether to start {@link awareness} at once
    * @internal
    */
   constructor(group: AnyGroup, doc: Y.Doc, name: string, isWatched: boolean);

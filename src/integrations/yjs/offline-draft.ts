@@ -6,7 +6,10 @@ import { yjsOf } from './yjs-instance.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
 import { mergeChanges } from './merge-updates.ts';
 
-/** The name under which a document's {@link OfflineDraft} is registered in `group.companions`. */
+/**
+ * The name under which a document's {@link OfflineDraft} is registered in `group.companions`, the objects that a group
+ * waits for before it closes.
+ */
 export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
 }

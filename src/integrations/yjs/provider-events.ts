@@ -41,7 +41,10 @@ export class ProviderEmitter {
     this.#listeners.get(name)?.delete(listener);
   }
 
-  /** @param args the listeners' arguments */
+  /**
+   * Calls the listeners of an event.
+   * @param args the listeners' arguments
+   */
   emit<Name extends keyof ProviderEvents>(name: Name, args: readonly [ProviderEvents[Name]]): void;
   emit(name: string, args: readonly unknown[]): void;
   emit(name: string, args: readonly unknown[]): void {

@@ -9,8 +9,8 @@ import type { Yjs } from './yjs-instance.ts';
 export interface ReadOnlyReplicaPort {
   readonly yjs: Yjs;
   /**
-   * The Yjs transaction origins that mark updates from the group. Updates are applied to the app's document with the
-   * first.
+   * The Yjs transaction origins that mark an update as coming from the group. The replica uses the first origin in the
+   * set when it applies an update to the app's document.
    */
   readonly origins: ReadonlySet<unknown>;
   isReader(): boolean;
@@ -26,7 +26,10 @@ export class ReadOnlyReplica {
   readonly #port: ReadOnlyReplicaPort;
   #hasWarned = false;
 
-  /** @param isShared whether the group may get everything that the app's document has so far */
+  /**
+   * Creates the replica of an app's document, and starts passing updates between the two.
+   * @param isShared whether the group may get everything that the app's document has so far
+   */
   constructor(appDoc: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
     const { yjs } = port;
     [this.#appDoc, this.#port, this.isBehind] = [appDoc, port, !isShared];

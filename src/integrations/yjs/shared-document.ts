@@ -79,8 +79,8 @@ export class SharedDocument implements Companion {
   readonly #attached = new Map<Y.Doc, Attached>();
   readonly #subscription: { unsubscribe(): void };
   /**
-   * The attached `Y.Doc` from which snapshots, summaries and deltas are computed; all others are kept equal to it. The
-   * last one keeps this role after it detaches.
+   * The attached `Y.Doc` from which snapshots, anti-entropy summaries and deltas are computed. All other attached
+   * documents are kept equal to it. When the last document detaches, it keeps this role.
    */
   #primary: Attached | undefined;
   #shared: Shared | undefined;
@@ -162,7 +162,10 @@ export class SharedDocument implements Companion {
     });
   }
 
-  /** Detaches a provider. The document's current state is retained; its later edits are not. */
+  /**
+   * Detaches a provider from its `Y.Doc`. Once the `Y.Doc` has no provider left, its edits so far are kept, but later
+   * ones are neither saved nor shared.
+   */
   detach(doc: Y.Doc, origin: unknown): void {
     const attached = this.#attached.get(doc);
     if (attached?.origins.delete(origin) !== true || attached.origins.size > 0) return;
@@ -280,7 +283,10 @@ export class SharedDocument implements Companion {
     attached.unguard = () => doc.off('beforeTransaction', look);
   }
 
-  /** Merges and saves the edits of a `Y.Doc` that detaches before `#join` has run for it, so that they are not lost. */
+  /**
+   * Merges and saves the edits of a `Y.Doc` that detaches right after attaching, before its first merge with the stored
+   * state. They would be lost otherwise.
+   */
   #takeFrom(attached: Attached): void {
     if (attached.doc.store.clients.size === 0) return;
     const copy = copyOf(attached);
@@ -358,7 +364,11 @@ export class SharedDocument implements Companion {
     }
   }
 
-  /** @returns whether the update changed the document @throws Error if the update is malformed */
+  /**
+   * Applies a member's Yjs update to the document.
+   * @returns whether the update changed the document
+   * @throws Error if the update is malformed
+   */
   #apply(update: Uint8Array): boolean {
     const { store } = this.#primary!.doc;
     const before = this.#revision;
@@ -383,7 +393,7 @@ export class SharedDocument implements Companion {
     this.#group.share(this.#name, this.#replica);
   }
 
-  /** Merges updates that were found on disk after the group's saved data was replaced or reloaded. */
+  /** Merges into the document the Yjs updates that were found when its update log was reread from disk. */
   #found(changes: readonly Uint8Array[]): void {
     this.#summary = undefined;
     if (!this.#isOpen) this.#primary = copyOf(this.#primary!, changes);

@@ -30,7 +30,9 @@ interface ClientCursor {
   /** The receiver's Yjs clock for this client, once it has applied the structs written so far. */
   clock: number;
   index: number;
-  /** Whether the next struct is too large, or depends on one that is. */
+  /**
+   * Whether this Yjs client's next struct cannot be sent: it exceeds `maxValueBytes`, or depends on a struct that does.
+   */
   isStuck: boolean;
   readonly written: Uint8Array[];
 }
@@ -101,7 +103,10 @@ class PartWriter {
     }
   }
 
-  /** Returns a client with an unwritten struct that `struct` depends on, if there is one. */
+  /**
+   * Returns the id of a Yjs client with a struct that `struct` depends on, and that is not yet written to the delta.
+   * Returns `undefined` if there is none.
+   */
   #neededBy(struct: Struct): number | undefined {
     if (!('content' in struct)) return undefined;
     const { origin, rightOrigin, parent } = struct;
@@ -110,7 +115,10 @@ class PartWriter {
     return ids.find((id) => id !== null && id.clock >= (this.#cursors.get(id.client)?.clock ?? 0))?.client;
   }
 
-  /** Writes a struct, or as much of it as fits. @returns false if it exceeds `maxValueBytes` */
+  /**
+   * Writes a Yjs struct into the current part of the delta, or as much of the struct as fits.
+   * @returns false if the struct exceeds `maxValueBytes`
+   */
   #take(cursor: ClientCursor, struct: Struct): boolean {
     const offset = cursor.clock - struct.id.clock;
     const room = Math.max(this.#limits.maxBytes - this.#bytes, MIN_PIECE_BYTES);
@@ -188,7 +196,10 @@ function idOf(parent: Y.Item['parent']): Y.ID | null {
   return 'clock' in parent ? parent : (parent._item?.id ?? null);
 }
 
-/** Lists the deleted ranges from `fromClock` up to the cursor's clock, flattened: clock, length, clock, length … */
+/**
+ * Lists one Yjs client's deleted ranges, from `fromClock` up to the clock that the delta has reached for that client.
+ * The list is flat: clock, length, clock, length …
+ */
 function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fromClock: number): number[] {
   const ranges: number[] = [];
   let lastEnd = -1;

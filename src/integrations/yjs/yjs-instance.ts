@@ -11,6 +11,7 @@ export type Yjs = typeof Y;
 export const importedYjs: Yjs = Y;
 
 /**
+ * Finds the loaded copy of the Yjs library that created a document.
  * @param known the instances that may have created the document
  * @throws HearsayError `HEARSAY_BAD_CONFIG` if `doc` is no document, or comes from an unreachable instance
  */
