@@ -25,7 +25,10 @@ export interface AgentDefinition<P, R> extends Omit<Agent, 'onPoke' | 'onPeek'> 
 
 declare const declared: unique symbol;
 
-/** An agent from {@link defineAgent}. The declarations exist only in its type, not at run time. */
+/**
+ * An agent from {@link defineAgent}. The property that lists its pokes and peeks exists only for the compiler, not at
+ * run time.
+ */
 export interface DeclaredAgent<P, R> extends Agent {
   readonly [declared]: { readonly pokes: P; readonly peeks: R };
 }
@@ -33,9 +36,12 @@ export interface DeclaredAgent<P, R> extends Agent {
 /** A final parameter that is optional if its type includes `undefined`. */
 export type Argument<Data> = undefined extends Data ? [data?: Data] : [data: Data];
 
-/** `poke` and `peek` of a declared agent's app. */
+/** The typed `poke` and `peek` of the app that `node.run` returns for an agent from {@link defineAgent}. */
 export interface DeclaredApp<P, R> {
-  /** @throws HearsayError as `App.poke` does, `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA` */
+  /**
+   * Gives the agent a command, whose data must match the schema declared for the mark.
+   * @throws HearsayError as `App.poke` does, `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA`
+   */
   poke<M extends keyof P & Mark>(mark: M, ...data: Argument<InputOf<P[M]>>): Promise<void>;
   peek<At extends keyof R & Path>(path: At): R[At] extends (bowl: Bowl) => infer Value ? Value : never;
 }

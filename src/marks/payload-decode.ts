@@ -26,7 +26,7 @@ export type PayloadReason =
   | 'trailing-bytes'
   /** The bytes end too early. */
   | 'truncated'
-  /** `undefined` or another simple value outside the profile. */
+  /** A CBOR simple value that payloads do not allow, such as `undefined`. */
   | 'unsupported';
 
 /** The result of decoding. Byte strings in `value` are copies, and objects are plain. */
@@ -139,7 +139,8 @@ class PayloadReader {
   }
 
   #unsigned(at: number, width: number): number | bigint {
-    // Every message has an 8-byte timestamp, so this path avoids both a DataView and a bigint.
+    // The bytes are summed in a plain loop, because a DataView or a bigint is slower, and every message has an 8-byte
+    // timestamp.
     let value = 0;
     for (let i = 0; i < width; i += 1) value = value * 256 + this.#bytes[at + i]!;
     return value <= Number.MAX_SAFE_INTEGER ? value : this.#view.getBigUint64(at);
@@ -299,7 +300,7 @@ function decodeText(utf8: Uint8Array): string | undefined {
   }
 }
 
-/** Returns `undefined` if the text is not ASCII. */
+/** Decodes bytes as ASCII text. Returns `undefined` if a byte is not ASCII. */
 function ascii(utf8: Uint8Array): string | undefined {
   let text = '';
   for (const byte of utf8) {

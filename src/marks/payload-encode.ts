@@ -65,6 +65,7 @@ export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: n
 }
 
 /**
+ * Encodes a value with the reusable writer, and returns what `take` makes of the bytes.
  * @param take receives the encoded bytes, which are valid until `take` returns. If `isLent`, they are in a pooled
  *   buffer that `take` now owns, and may retain
  */
@@ -162,7 +163,7 @@ class Writer {
   /** The keys and indexes that lead to the current value. */
   readonly #path: (string | number)[] = [];
 
-  /** See {@link encodeWith}. */
+  /** Encodes a value after `headroom` free bytes, and passes the result to `take`, as {@link encodeWith} describes. */
   encode(
     value: unknown,
     maxBytes: number,

@@ -11,9 +11,10 @@ import { CONFIG_PATH } from './reserved-paths.ts';
 export const VERSIONS_KEY = '/~/gossip/versions';
 
 /**
- * Decodes a saved gossip config: the inverse of `toSaved` in wrapper/config.ts. A config whose `tell` names a label is
- * saved with `hops: 0`, to silence releases that know no labels, and has the real value in `hopsBesideLabel`. If such a
- * release has changed `hops` since, that change wins.
+ * Decodes a saved gossip config: the inverse of `toSaved` in wrapper/config.ts. Earlier releases do not understand a
+ * `tell` that names a label. Such a config is therefore saved with `hops: 0`, so that they send nothing after a
+ * downgrade, and with the real hop limit in `hopsBesideLabel`. If such a release has saved another `hops` since, that
+ * value wins.
  */
 export function fromSaved(saved: unknown): unknown {
   const { hopsBesideLabel, hops, ...rest } = Object(saved) as Readonly<Record<string, unknown>>;

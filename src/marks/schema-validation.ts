@@ -100,7 +100,7 @@ function messageOf(error: unknown): string {
  * terminals, and may contain field names that a peer chose.
  */
 function reasonOf(text: string): string {
-  // The cut may split a surrogate pair, so it comes before the replacement.
+  // Truncate first, because that may leave half of a surrogate pair, which `oneLine` then replaces.
   const cut = text.length > MAX_REASON_CHARACTERS ? `${text.slice(0, MAX_REASON_CHARACTERS - 1)}…` : text;
   return oneLine(cut, ' ');
 }

@@ -38,13 +38,16 @@ const LEFT_OUT = Symbol();
 /** A node in the tree of the data that the app wants to send: the root, an object's field or an array's item. */
 interface Part {
   readonly key: string;
-  /** The dotted path without array indexes, so all items of an array share one path. */
+  /**
+   * The dotted path of this value within the outgoing data. It has no array indexes, so all items of an array share one
+   * path.
+   */
   readonly path: string;
   readonly depth: number;
   readonly given: unknown;
   /** Returns the value that an output of the schema has at the position of this input value. */
   readonly at: (output: unknown) => unknown;
-  /** The value at this path in the schema's output. */
+  /** The value that the schema's output has at the position of this input value. */
   readonly made: unknown;
   /**
    * True if the schema's output (`made`) lacks or changes some of the input value (`given`), so that the value may have
@@ -52,7 +55,7 @@ interface Part {
    */
   readonly isInDoubt: boolean;
   isRead?: true;
-  /** The value to send: `given`, `null` or {@link LEFT_OUT}. */
+  /** The value to send in place of this input value: the value itself, `null`, or {@link LEFT_OUT} to omit it. */
   sent: unknown;
   /**
    * The fields or items of this input value. They are listed on demand, since a field that the schema never reads may
@@ -92,7 +95,7 @@ export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
 
 /**
  * Marks each input value that the schema does not need, by setting its `sent` to `LEFT_OUT` or `null`.
- * @returns an input value for which the trials could not tell whether it is needed, if any
+ * @returns an input value for which rerunning the schema without it did not show whether it is needed, if any
  */
 function reduce(schema: Schema, root: Part): Part | undefined {
   const runWith = (parts: readonly Part[], other: (part: Part) => unknown): ReturnType<typeof validate> => {
@@ -106,8 +109,8 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
-    // A control run on the unchanged input reveals nondeterministic output. It comes after the trial run, so that a
-    // timestamp that differed in the trial differs in the control run too.
+    // Run the schema again on the unchanged input, to reveal nondeterministic output. This comes after the run on the
+    // altered input, so that a timestamp that had changed by that run has changed in this one too.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
@@ -160,8 +163,8 @@ function isReplaced({ isRead, made }: Part): boolean {
 }
 
 /**
- * Groups input values into the sets that one trial removes together: each value alone if `isSingly`, or else the same
- * field of all items of an array.
+ * Groups input values into sets. Each set is removed as a whole, to test whether the schema needs it. A set is a single
+ * value if `isSingly`, or else the same field of all items of an array.
  */
 function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
   const sets = new Map<unknown, Part[]>();
@@ -178,11 +181,12 @@ function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] 
  */
 function unreadParts(schema: Schema, root: Part): readonly Part[] {
   const traced = validate(schema, traceOf(root));
-  // The output may contain objects of the traced input. The comparison reads their fields, which marks them as read.
+  // The schema's output may contain objects of the input copy, whose getters record reads. Comparing the outputs reads
+  // the fields of those objects, and so marks them as read.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
-    // If the comparison could not see all of the output, the output may hide an input object of which no field was
-    // read. Such an object stays whole.
+    // An output with opaque parts, such as functions, may hold on to an input object without having read any of its
+    // fields. So in that case no field is stripped from such an object.
     comparison === 'same' || members.some(({ isRead }) => isRead)
       ? members.flatMap((part) => (part.isInDoubt && !part.isRead ? part : unreadIn(part)))
       : [];

@@ -18,7 +18,10 @@ export class TextCache {
     SLOTS,
   ).fill(undefined);
 
-  /** @param decode Returns the text, or `undefined` if the bytes are not a text. Must not throw. */
+  /**
+   * Creates an empty cache of decoded strings.
+   * @param decode Returns the text, or `undefined` if the bytes are not a text. Must not throw.
+   */
   constructor(decode: (utf8: Uint8Array) => string | undefined) {
     this.#decode = decode;
   }
