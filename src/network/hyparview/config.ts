@@ -32,20 +32,22 @@ export interface OverlayConfig {
   /** Time between two of our Shuffles, ± 10 %: the paper's cycle. @defaultValue 60,000 ms (iroh-gossip) */
   readonly shuffleIntervalMs: number;
   /**
-   * The most anchors: long-lived links that cannot be displaced. Fewer than `activeViewSize`.
-   * @defaultValue 4 links (measured: with one slot left, floods of Joins no longer eclipse nodes)
+   * The most anchors: long-lived links that newcomers cannot displace. Fewer than `activeViewSize`.
+   * @defaultValue 4 links (measured: when only one slot of the active view can be displaced, a flood of Joins does not
+   *   eclipse a node)
    */
   readonly maxAnchors: number;
   /**
    * The age from which a neighbour link can be an anchor, which cannot be displaced. Random walks also prefer such
    * links.
-   * @defaultValue 120,000 ms (measured: two shuffle intervals keep a new overlay random)
+   * @defaultValue 120,000 ms (measured: with two shuffle intervals, a new overlay still becomes a random graph before
+   *   its links are fixed)
    */
   readonly anchorAgeMs: number;
   /**
-   * How long a neighbour that was dropped as useless is refused.
-   * @defaultValue 300,000 ms (our choice: half of the time for which a new neighbour is sent the rumors that it missed,
-   *   so a wrong dismissal loses nothing)
+   * How long a former neighbour is refused after this node dropped it for sending mostly useless rumors.
+   * @defaultValue 300,000 ms (our choice: a new neighbour is sent the rumors of the last ten minutes, so a peer that
+   *   was dropped by mistake and returns after five has lost none)
    */
   readonly dismissedMs: number;
   /**
@@ -64,13 +66,15 @@ export interface OverlayConfig {
    */
   readonly maxRequests: number;
   /**
-   * Joins a second that may displace a neighbour; further ones are redirected.
-   * @defaultValue 2 joins (our choice; see Partisan issue #75: islands when many join through one contact)
+   * The most Joins a second that may displace a neighbour from a full active view. Further newcomers are redirected to
+   * other members.
+   * @defaultValue 2 joins (our choice; without a limit, the overlay partitions when many join through one contact, as
+   *   in Partisan issue #75)
    */
   readonly joinsPerSecond: number;
   /**
    * The most redirects to follow while joining. A peer that refuses a Join redirects it by naming other members.
-   * @defaultValue 8 refusals (our choice: 5^8 peers)
+   * @defaultValue 8 redirects (our choice: with five neighbours each, eight steps can reach up to 5^8 peers)
    */
   readonly maxRedirects: number;
   /**
@@ -79,13 +83,14 @@ export interface OverlayConfig {
    */
   readonly walkMemoryMs: number;
   /**
-   * The most return routes of Shuffles to remember; the oldest goes first.
-   * @defaultValue 64 walks (our choice: nine times the 7 messages of a cycle)
+   * The most forwarded Shuffles whose previous hop is remembered, so that the reply can travel back. The oldest is
+   * forgotten first.
+   * @defaultValue 64 walks (our choice: nine times the 7 messages that a node handles in one shuffle interval)
    */
   readonly maxWalks: number;
   /**
    * The most Shuffles to forward for one neighbour in half a shuffle interval.
-   * @defaultValue 8 walks (our choice: 0.6 are usual)
+   * @defaultValue 8 walks (our choice: a neighbour sends 0.6 in that time on average)
    */
   readonly maxWalksPerNeighbor: number;
   /**
@@ -95,8 +100,8 @@ export interface OverlayConfig {
    */
   readonly repairFirstMs: number;
   /**
-   * The cap of the back-off that starts at `repairFirstMs`, and how long a peer whose Neighbor request was refused is
-   * suggested to the next refused peer.
+   * The longest back-off between attempts to fill the active view. It is also how long this node remembers a peer whose
+   * Neighbor request it refused, in order to introduce that peer to the next one that it refuses.
    * @defaultValue 60,000 ms (our choice: a shuffle interval)
    */
   readonly repairMaxMs: number;
@@ -126,7 +131,8 @@ export const DEFAULT_OVERLAY_CONFIG: OverlayConfig = Object.freeze({
 });
 
 /**
- * The most contacts in one overlay message (paper: 1 + ka + kp). The wire format fixes it, so it cannot be configured.
+ * The most contacts in one overlay message. As in the paper's Shuffle, that is the sender, 3 peers of its active view
+ * and 4 of its passive view. The wire format fixes it, so it cannot be configured.
  */
 export const MAX_CONTACTS = 8;
 

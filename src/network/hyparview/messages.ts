@@ -22,7 +22,7 @@ export type Priority = 'low' | 'high' | 'probe';
 
 /**
  * Identifies a Join or Neighbor request and the neighbour link that it creates, so that a late message about an earlier
- * link is ignored (test/rules.md#h13). A u32, counted by the peer that asks.
+ * link is ignored (test/rules.md#h13). A u32 from a counter of the peer that sends the request.
  */
 export type Generation = number;
 
@@ -54,7 +54,10 @@ export type NeighborReply = {
   readonly accepted: boolean;
   readonly offer: OverlayContact | null;
 };
-/** Ends a neighbour link. `alive`: the sender stays in the topic. `offer`: as in NeighborReply. */
+/**
+ * Ends a neighbour link. `alive`: the sender stays in the topic. `offer`: another peer that is looking for a neighbour,
+ * which the receiver can ask instead.
+ */
 export type Disconnect = {
   readonly type: 'Disconnect';
   readonly generation: Generation;
@@ -99,8 +102,8 @@ export const PARTING_NONCE = 0;
 export type OverlayTimer = 'shuffle' | 'requests' | 'repair';
 
 /**
- * A node's role in an overlay. A `leaf` cannot be dialled, or only receives or only sends rumors. It attaches to
- * members outside their active views, and accepts no neighbours itself (test/rules.md#leaves).
+ * A node's role in an overlay. A `leaf` cannot be dialled, or only receives or only sends rumors. It links to members
+ * without taking a slot of their active views, and accepts no neighbours itself (test/rules.md#leaves).
  */
 export type OverlayRole = 'member' | 'leaf';
 
@@ -108,7 +111,10 @@ export type OverlayRole = 'member' | 'leaf';
 export type OverlayInput =
   /** The first input, with this node's address record. */
   | { readonly type: 'Started'; readonly role: OverlayRole; readonly record: Uint8Array | undefined }
-  /** This node has a new address record. With `isDialable`, a leaf becomes a member. */
+  /**
+   * This node has a new address record. With `isDialable`, others can dial it now, so its role changes from `leaf` to
+   * `member`.
+   */
   | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined; readonly isDialable?: boolean }
   /** Join through one of these peers. The core asks the first 8, one after another. */
   | { readonly type: 'JoinRequested'; readonly contacts: readonly OverlayContact[] }

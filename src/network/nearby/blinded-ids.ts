@@ -12,11 +12,18 @@ const CODE_DIGITS = 6;
 export interface BlindedId {
   /** The announced value: 16 hex digits of salt, then 16 of a hash. */
   readonly shown: string;
-  /** The access key of the LAN listener, 32 hex digits. Only peers that know the unblinded peer id can compute it. */
+  /**
+   * The secret that a pal puts into the address when it dials the announcing node on the LAN, 32 hex digits. Only peers
+   * that know the unblinded peer id can compute it.
+   */
   readonly key: string;
 }
 
-/** Blinds a peer id. @param salt 16 hex digits. More are ignored, so an announced value can serve as its own salt */
+/**
+ * Blinds a peer id with a salted hash, so that only those who know the id recognise it in an mDNS announcement.
+ * @param salt 16 hex digits. More are ignored, so a received blinded id, which begins with its salt, can be passed
+ *   whole
+ */
 export function blindedIdOf(peer: PeerId, salt: string): BlindedId {
   const own = salt.slice(0, SALT_DIGITS);
   const hash = hashOf('hearsay/1 nearby', own, peer);
@@ -24,9 +31,12 @@ export function blindedIdOf(peer: PeerId, salt: string): BlindedId {
 }
 
 export interface TopicTag {
-  /** The announced value: 8 hex digits. */
+  /** The hash that stands for the topic in an mDNS announcement: 8 hex digits. */
   readonly tag: string;
-  /** The access key of the LAN listener, 32 hex digits. Only members of the topic can compute it. */
+  /**
+   * The secret that a member puts into the address when it dials the announcing node on the LAN, 32 hex digits. Only
+   * members of the topic can compute it.
+   */
   readonly key: string;
 }
 

@@ -57,7 +57,7 @@ export interface DiscoveredPerson {
 }
 
 export type NearbyInput =
-  /** This node has a new instance name and port. */
+  /** This node has changed the random mDNS instance name and the port that it announces. */
   | { readonly type: 'Rotated'; readonly id: string }
   /** A host sent an mDNS query for hearsay nodes. */
   | { readonly type: 'QueryReceived' }
@@ -81,7 +81,7 @@ export type NearbyEffect =
   /** Choose a new mDNS instance name, listening port and salt, so that observers cannot track this node. */
   | { readonly type: 'Rotate' }
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
-  /** Dial a host whose tags match a topic in which this node has no neighbour. */
+  /** Dial a host whose mDNS announcement has the tag (salted hash) of a topic in which this node has no neighbour. */
   | { readonly type: 'Visit'; readonly topic: string; readonly host: string; readonly announcement: Announcement }
   /** Show this list of people to the user. */
   | { readonly type: 'Show'; readonly people: readonly DiscoveredPerson[] }
@@ -152,8 +152,8 @@ export class DiscoveryCore {
       case 'Missed':
         return this.#onMissed();
       case 'TopicOpened':
-        // A new topic needs a new announcement with its tag. That rotation is delayed, because several topics often
-        // open at once and one announcement covers all.
+        // A new topic needs a new mDNS announcement, which includes the topic's tag (salted hash). It is delayed,
+        // because several topics often open at once and one announcement covers all.
         this.#rotateAtMs = Math.min(this.#rotateAtMs, this.#nowMs + RESEND_MS);
         return this.#onMissed();
       case 'LookChanged':
@@ -171,7 +171,10 @@ export class DiscoveryCore {
     this.#announce(SEND_COUNT);
   }
 
-  /** Forgets unrecognised announcements and queries again: they may belong to pals that were not missing before. */
+  /**
+   * Handles a pal or a topic that has lost its links: forgets the mDNS announcements that matched nothing so far, since
+   * they may match now, and queries again.
+   */
   #onMissed(): void {
     for (const [disguise, { peer }] of this.#known) if (peer === undefined) this.#known.delete(disguise);
     this.#seenTags.clear();
@@ -272,7 +275,10 @@ export class DiscoveryCore {
     this.#queryAtMs = Math.min(this.#queryAtMs, Math.max(this.#nowMs, this.#queriedMs + QUERY_INTERVAL_MS));
   }
 
-  /** Emits the rotation, announcement and query that are due, and sets the timer for the next one. */
+  /**
+   * Emits the effects that are due: changing the announced identifiers, announcing, and querying by mDNS. Then sets the
+   * timer for the next one.
+   */
   #due(): void {
     if (this.#rotateAtMs <= this.#nowMs) {
       this.#rotateAtMs = Infinity;

@@ -22,7 +22,10 @@ export interface MdnsListener {
 type MakeSocket = typeof multicastDns;
 type Records = Parameters<multicastDns.MulticastDNS['respond']>[0];
 
-/** @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the package is missing */
+/**
+ * Loads the optional package `multicast-dns`.
+ * @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the package is missing
+ */
 export const loadMulticast: () => Promise<MakeSocket> = lazily(async () => {
   // Bundlers only leave out a missing package if its import is in a `try`.
   try {
@@ -41,7 +44,10 @@ export class Mdns {
   /** One socket for each network, by this node's address in it. */
   readonly #sockets: ReadonlyMap<string, multicastDns.MulticastDNS>;
 
-  /** @param hosts this node's address in each network */
+  /**
+   * Opens one mDNS socket for each network.
+   * @param hosts this node's address in each network
+   */
   constructor(makeSocket: MakeSocket, hosts: readonly string[], listener: MdnsListener) {
     const open = (host: string): multicastDns.MulticastDNS => {
       const socket = makeSocket({ interface: host, bind: '0.0.0.0' });

@@ -71,7 +71,7 @@ export interface NearbyPort {
 
 /** Discovers pals, topic members and new people on the local network. */
 export interface Nearby {
-  /** See `HearsayNode.nearby$`. */
+  /** The people on the LAN who are searching for friends now. The stream behind `node.nearby$`. */
   readonly people$: Observable<readonly NearbyPerson[]>;
   /**
    * Starts announcing this node to pals by mDNS, if `showsPals` is set.

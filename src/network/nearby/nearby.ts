@@ -185,10 +185,13 @@ class MdnsNearby implements Nearby {
     this.#step({ type: 'Rotated', id: announcement.id });
   }
 
-  /** The tags of this node's topics, for each of its local addresses. */
+  /**
+   * The tags (salted hashes) that stand for this node's topics in its mDNS announcement, for each of its local
+   * addresses.
+   */
   #topicTags(id: string): ReadonlyMap<string, readonly TopicTag[]> {
-    // With more than `MAX_TAGS` topics, the announced subset is chosen by a hash with the announcement's id, so it
-    // changes with each rotation.
+    // An announcement holds `MAX_TAGS` topics at most. They are chosen by a hash with the announcement's random id, so
+    // a node with more topics announces another subset each time that id changes.
     const topics = this.#port
       .topics()
       .map(({ topic }) => ({ topic, rank: topicTag(topic, id, '').key }))

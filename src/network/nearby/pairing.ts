@@ -53,7 +53,10 @@ export class Pairing {
   readonly #hashes: PairingHashes;
   /** Attempts in progress, by peer, oldest first. */
   readonly #attempts = new Map<PeerId, PairingAttempt>();
-  /** Peers whose pairing code the user has seen but not accepted. Accepting one gives the user that attempt back. */
+  /**
+   * Peers whose pairing code the user has seen but not accepted. If the user accepts one, that attempt no longer counts
+   * against the limit on pairing attempts.
+   */
   readonly #compared = new Set<PeerId>();
   #tries = 0;
 

@@ -15,7 +15,10 @@ import type { PairingInput } from './pairing.ts';
 import type { DiscoveredPerson } from './discovery-core.ts';
 import type { Greeted, NearbyPerson, NearbyPort } from './nearby-types.ts';
 
-/** A placeholder access key: during a search for people, the LAN listener admits every key. */
+/**
+ * A placeholder for the access key that a LAN address must contain. A node that is searching for people admits every
+ * key.
+ */
 const ANY_KEY = '0'.repeat(32);
 const NOT_GREETED = 'They have not greeted you. Look for people again.';
 
@@ -62,7 +65,7 @@ export class PeopleSearch {
 
   async #greet({ host, port }: DiscoveredPerson): Promise<Greeted> {
     const { peer, release } = await this.#port.greet(nearbyAddress(`ws://${host}:${port}`, ANY_KEY));
-    // If the search has ended meanwhile, `add` releases the link at once.
+    // If the search has ended during the dial, `#links` is a closed RxJS Subscription, and releases the link at once.
     this.#links.add(release);
     if (this.#links.closed) throw timedOut(NOT_GREETED);
     this.#waiting.get(peer)?.reject(refused('You greeted this person again.', 'again'));

@@ -76,7 +76,10 @@ export interface PeersConfig extends DirectAddressesConfig {
 export interface PeersOptions {
   readonly identity: Identity;
   readonly config: PeersConfig;
-  /** @defaultValue WebSockets and WebRTC */
+  /**
+   * The transports over which the node dials and listens.
+   * @defaultValue WebSockets and WebRTC
+   */
   readonly transports: readonly Transport[] | undefined;
   readonly clock: Clock;
   readonly store: Store;
@@ -89,7 +92,10 @@ export interface PeersOptions {
   readonly makeLinks?: ((options: LinksOptions) => AnyLinks) | undefined;
 }
 
-/** The most peers that `discover('all')` keeps links to (our choice: far below `limits.maxLinks`). */
+/**
+ * The most peers to keep links to when the node connects to every member that it learns of, with `discover('all')` (our
+ * choice: far below `limits.maxLinks`).
+ */
 export const MAX_MEMBERS = 64;
 
 export class Peers {
@@ -114,16 +120,22 @@ export class Peers {
    */
   readonly #meet: Transport['meet'];
   readonly #directAddresses: DirectAddresses;
-  /** Unsigned addresses that others gave for a peer. See {@link told}. */
+  /**
+   * Addresses that other peers gave for a peer without its signature, by that peer's id. They are only hints for dials.
+   */
   readonly #addressHints = new Map<PeerId, readonly string[]>();
   #discovers: boolean | 'all';
   /**
-   * For each link that only `discover('all')` keeps, the function that releases it. Least recently named peer first.
+   * The links that are kept only because the node connects to every member that it learns of, with `discover('all')`.
+   * Maps each peer to the function that releases its link, least recently named peer first.
    */
   readonly #members = new Map<PeerId, () => void>();
   #stopStun: () => void = () => undefined;
 
-  /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+  /**
+   * Creates the parts of the network layer, and wires them together.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG`
+   */
   constructor(options: PeersOptions) {
     const { identity, config, store, clock, random, host, events } = options;
     const { limits, network } = config;
@@ -221,7 +233,10 @@ export class Peers {
     return this.addresses;
   }
 
-  /** The local sources that agents of this node can watch, besides each other. */
+  /**
+   * The built-in sources of facts that this node's agents can watch by name: link changes, and the neighbours in
+   * overlays.
+   */
   get sources(): ReadonlyMap<string, LocalSource> {
     return new Map<string, LocalSource>([
       [LINKS, this.#linkChanges],
@@ -250,7 +265,7 @@ export class Peers {
     return this.#links.peers();
   }
 
-  /** Whether there is a link, for each peer that has one, that the user added, or that added the user. */
+  /** All linked peers and all pals, in either direction, each with whether it has a link now. */
   get known(): ReadonlyMap<PeerId, boolean> {
     const known = [...this.#connections.all].filter(({ peer, link }) => link !== undefined || this.isNear(peer));
     return new Map(known.map(({ peer, link }) => [peer, link !== undefined]));
@@ -295,8 +310,8 @@ export class Peers {
       store,
     } = this.#options;
     await this.#directAddresses.listen(this.#links, store);
-    // A browser has a default listener only if the app supplies a transport that can listen. `open` did not foresee
-    // that case, so the relay server is loaded here.
+    // A browser usually cannot listen, so it has not loaded the relay server yet. It does so now if the app supplied a
+    // transport that has opened a listener after all.
     if (this.#relayServer === undefined && this.#directAddresses.listening.length > 0) await this.#openRelayServer();
     if (this.#meet !== undefined && carry !== false) this.#stopStun = serveStunAt(this.#directAddresses.listening);
     // A relay reservation may have opened while the listeners were starting, so relay addresses are included.
@@ -306,8 +321,8 @@ export class Peers {
   }
 
   /**
-   * Leaves all topics and ignores what peers send from now on. Keeps the links until `close`, so that subscribers see a
-   * lost link, after which they resubscribe, and not a kick.
+   * Leaves all topics and ignores what peers send from now on. Subscribers are not told that their subscriptions end,
+   * which would be final: they see a lost link at `close`, and resubscribe on the next one.
    */
   leave(): void {
     this.#directAddresses.leave();
@@ -372,7 +387,8 @@ export class Peers {
    */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
-      // The overlay keeps the link while its own request is pending, so the hold from `greet` can be released at once.
+      // The overlay keeps the link open while its request to the peer is pending, so this method can release the link
+      // that it dialled at once.
       this.overlays.memberAt(topic, peer);
       release();
     };
@@ -389,7 +405,10 @@ export class Peers {
     return () => releases.forEach((release) => release());
   }
 
-  /** Changes the option `discover`. With `all`, we also keep links to the peers given to {@link linkTo}. */
+  /**
+   * Changes whether this node dials strangers that other peers introduce. With `all`, it also keeps a link to every
+   * peer given to {@link linkTo}.
+   */
   discover(how: boolean | 'all'): void {
     this.#discovers = how;
     if (how === 'all') return;
@@ -408,8 +427,8 @@ export class Peers {
   }
 
   /**
-   * Under `discover('all')`, keeps a link to the peer with that address record. Its addresses are vetted as a
-   * stranger's. Ignores a bad record.
+   * Keeps a link to the peer with this address record, but only while {@link discover} is set to `all`. The addresses
+   * are vetted as a stranger's. Ignores a bad record.
    */
   linkTo(record: Uint8Array): void {
     const checked = this.#addresses.checkContact(record);
@@ -540,7 +559,7 @@ export class Peers {
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
           // The pals agent has sent its hello by now, so the watches, which must follow it, can be sent. If the link
-          // was replaced meanwhile, the `onUp` of the new link sends them.
+          // was replaced meanwhile, they are sent when the new link comes up.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);

@@ -2,9 +2,10 @@
 import { maxBy } from '../../base/util/fair-eviction.ts';
 
 /**
- * Chooses the circuit to evict for a caller from `hostPrefix`: the newest of the address range with the most circuits,
- * if that range has more than the caller's would have. So one range cannot lock out the others.
- * @param calls oldest first
+ * Chooses the circuit that a full relay evicts for a new caller from the IP address range `hostPrefix`. It is the
+ * newest circuit of the range that has the most, provided that this range has more than the caller's range would have.
+ * So one range cannot lock out the others.
+ * @param calls the relay's circuits, oldest first
  * @param shortCalls the number of an address range's recent short-lived circuits. They count too, or eight ranges that
  *   keep closing and reopening circuits would take all slots
  */

@@ -27,7 +27,10 @@ export class Circuit {
   /** Whether a message was forwarded since the last call of {@link wasUsed}. */
   #wasUsed = true;
 
-  /** @param onEnd called when both ends are closed */
+  /**
+   * Starts forwarding messages in both directions between the two connections.
+   * @param onEnd called when both ends are closed
+   */
   constructor(caller: Connection, callee: Connection, clock: Clock, limits: CircuitLimits, onEnd: () => void) {
     this.#ends = [caller, callee];
     this.#onEnd = onEnd;

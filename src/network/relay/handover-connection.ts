@@ -5,10 +5,13 @@
 import { assert } from '../../base/errors.ts';
 import type { Connection, ConnectionListener } from '../../transport/transport.ts';
 
-/** The byte with which a peer on a standby connection accepts a circuit, after the relay has announced a caller. */
+/**
+ * The byte with which a peer accepts a relayed circuit. It sends it on its idle connection to the relay, after the
+ * relay has announced a caller there.
+ */
 export const READY = 1;
 
-/** The remote host and relay host that the connection reports after the handover. */
+/** The remote host and the relay's host that a connection reports once it has become part of a relayed circuit. */
 export interface HandoverInfo {
   readonly remoteHost: string;
   readonly carrier?: string | undefined;
@@ -18,7 +21,10 @@ export class HandoverConnection implements Connection {
   readonly #inner: Connection;
   #info: HandoverInfo;
   #listener: ConnectionListener | undefined;
-  /** Messages that arrived between the two listeners. They are few, because the connection is paused then. */
+  /**
+   * Messages that arrived after one listener was detached and before the next was attached. They are few, because the
+   * connection is paused then.
+   */
   #early: Uint8Array[] = [];
   #closeReason: string | undefined;
   #terminated = false;
@@ -52,7 +58,10 @@ export class HandoverConnection implements Connection {
     return this.#inner.safeMessageBytes;
   }
 
-  /** Detaches the first listener and pauses the connection. Call `listen` to attach the next one. */
+  /**
+   * Detaches the current listener, which spoke the relay protocol, and pauses the connection. Call `listen` to attach
+   * the next one.
+   */
   handOver(info: HandoverInfo = this.#info): void {
     this.#info = info;
     this.#listener = undefined;

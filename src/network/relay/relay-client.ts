@@ -16,7 +16,7 @@ import { HandoverConnection, READY } from './handover-connection.ts';
  * The idle connections to hold open at the relay for callers: two, so that a second caller need not wait for a new one.
  */
 const STANDBY_CONNECTIONS = 2;
-/** A standby connection is dead after this long without a keepalive. */
+/** An idle (standby) connection to the relay counts as dead after this long without a keepalive. */
 const SILENCE_MS = 3 * KEEPALIVE_MS;
 /** Standby connections that may fail in a row before the reservation counts as lost. */
 const MAX_FAILURES = 3;
@@ -99,13 +99,16 @@ class RelayListener implements Listening {
     this.#onConnection = onConnection;
     this.#onEnd = onEnd;
     this.lost = new Promise((resolve) => (this.#lose = resolve));
-    // After sleep or a network change, standby connections may have died silently, so they are replaced.
+    // After sleep or a network change, the idle connections to the relay may have died silently, so they are replaced.
     this.#stopWaking = onWake(() => {
       for (const connection of this.#waiting) connection.terminate();
     });
   }
 
-  /** @throws HearsayError `HEARSAY_LISTEN_FAILED` */
+  /**
+   * Opens the first standby connection, on which this node waits at the relay for callers.
+   * @throws HearsayError `HEARSAY_LISTEN_FAILED`
+   */
   async open(): Promise<void> {
     try {
       await this.#wait();
@@ -129,7 +132,7 @@ class RelayListener implements Listening {
     return Promise.resolve();
   }
 
-  /** Opens standby connections until there are `STANDBY_CONNECTIONS`. */
+  /** Opens idle connections to the relay, on which callers can arrive, until there are `STANDBY_CONNECTIONS`. */
   #refill(): void {
     if (this.#abort.signal.aborted || this.#dialling + this.#waiting.size >= STANDBY_CONNECTIONS) return;
     this.#wait().then(
@@ -148,7 +151,10 @@ class RelayListener implements Listening {
     this.#lose();
   }
 
-  /** Opens a standby connection and presents the reservation secret. Resolves with the relay's first keepalive. */
+  /**
+   * Opens an idle (standby) connection to the relay, and presents the secret that proves this node's reservation.
+   * Resolves with the relay's first keepalive.
+   */
   async #wait(): Promise<void> {
     this.#dialling += 1;
     const connection = await this.#inner

@@ -1,6 +1,6 @@
 /**
- * Constants and derivations that relay server and client share: the reservation's secret and id, caller tags, and
- * keepalives.
+ * Constants and derivations that relay server and client share: a reservation's secret and id, the tags that stand for
+ * callers' IP address ranges, and keepalives.
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -12,7 +12,10 @@ export const SECRET_BYTES = 16;
  * peer can apply per-range limits to it without learning the address.
  */
 export const TAG_BYTES = 8;
-/** The interval of keepalives on standby connections. Home NATs drop a silent connection after 30 s or more. */
+/**
+ * The interval of keepalives on the idle connections that peers hold open at a relay. Home NATs drop a silent
+ * connection after 30 s or more.
+ */
 export const KEEPALIVE_MS = 20_000;
 const RESERVATION_ID_DIGITS = 32;
 

@@ -20,8 +20,8 @@ import { StandbyConnection } from './standby-connection.ts';
 export type Carry = 'pals' | 'anybody' | false;
 
 /**
- * The number of keepalive intervals after which a reservation without standby connections or circuits expires: one
- * minute.
+ * A reservation expires after this many keepalive intervals (one minute) in which its peer has had no connection to the
+ * relay server, neither idle nor in a circuit.
  */
 const IDLE_ROUNDS = 3;
 /**
@@ -32,7 +32,8 @@ const IDLE_CALL_ROUNDS = 9;
 /** The most standby connections of one peer with a reservation (our choice: twice as many as the client opens). */
 const MAX_WAITING = 4;
 /**
- * The most standby connections that have not presented a reservation secret yet. Each has `SECRET_TIMEOUT_MS` to do so.
+ * The most idle (standby) connections whose peers have not yet presented the secret that proves their reservation. Each
+ * has `SECRET_TIMEOUT_MS` to do so.
  */
 const MAX_UNIDENTIFIED = 16;
 const SECRET_TIMEOUT_MS = 5_000;
@@ -50,11 +51,14 @@ const SHORT_CALL_MS = 10_000;
 interface Callee {
   readonly peer: PeerId;
   readonly isPal: boolean;
-  /** The callee's standby connections, oldest first. */
+  /** The idle (standby) connections on which the peer with this reservation waits for callers, oldest first. */
   readonly waiting: StandbyConnection[];
-  /** Callers that wait for the callee's next standby connection. */
+  /** The callers that wait until the peer with this reservation opens another idle (standby) connection. */
   readonly callers: Caller[];
-  /** Whether the callee seems offline: its last standby connection closed unused, and no new one has come. */
+  /**
+   * Whether the peer with this reservation seems offline: its last idle connection closed unused, and no new one has
+   * come.
+   */
   isAway: boolean;
   idleRounds: number;
 }
@@ -68,7 +72,7 @@ interface Call {
   readonly callee: Callee;
   readonly hostPrefix: string;
   readonly sinceMs: number;
-  /** The standby connection on which the relay has announced this caller to the callee. */
+  /** The called peer's idle (standby) connection on which the relay has announced this caller. */
   standby: StandbyConnection | undefined;
   joined: Circuit | undefined;
   idleRounds: number;
@@ -85,7 +89,7 @@ export class RelayServer {
   readonly #limits: NodeLimits;
   /** The reservations, by the reservation id in their relay address, `…/to/<id>`. */
   readonly #callees = new Map<string, Callee>();
-  /** All circuits, oldest first, including those that the callee has not accepted yet. */
+  /** All circuits, oldest first, including those that the called peer has not accepted yet. */
   readonly #calls = new Set<Call>();
   readonly #unidentified = new Set<Unidentified>();
   /**
@@ -129,7 +133,10 @@ export class RelayServer {
     }
   }
 
-  /** Handles a dial of a relay path: a callee's standby connection, or a caller. */
+  /**
+   * Handles an inbound connection to the relay: from a peer with a reservation that comes to wait for callers, or from
+   * a caller.
+   */
   visited(visitor: Visitor): void {
     const name = reservationIdIn(visitor.path);
     if (this.#closed) visitor.refuse();
@@ -155,7 +162,7 @@ export class RelayServer {
     return stranger !== undefined;
   }
 
-  // Standby connections of callees.
+  // Admitting the idle (standby) connections on which peers with a reservation wait for callers.
 
   #admitCallee(visitor: Visitor): void {
     const prefix = hostPrefix(visitor.remoteHost);
@@ -200,7 +207,7 @@ export class RelayServer {
     else caller.take(standby);
   }
 
-  // Callers.
+  // Connecting callers to the peers that hold reservations.
 
   async #call(name: string, visitor: Visitor): Promise<void> {
     const callee = this.#callees.get(name);
@@ -218,8 +225,8 @@ export class RelayServer {
       idleRounds: 0,
     };
     this.#calls.add(call);
-    // A web page's dial is admitted before the callee answers, because its browser opens no other connection to this
-    // host while the dial is pending. If the callee does not answer, the connection just closes.
+    // A web page's connection is accepted before the called peer answers, because a browser opens no other connection
+    // to this host while one is pending. If the called peer does not answer, the connection just closes.
     const mayAnswer = callee.waiting.length > 0 || !callee.isAway;
     const early = visitor.isPage === true && mayAnswer ? visitor.admit() : undefined;
     const standby = await this.#ringCallee(call);
@@ -267,8 +274,8 @@ export class RelayServer {
     const { callee, hostPrefix } = call;
     const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
     for (let tries = 0; tries < 2; tries += 1) {
-      // Callers do not wait for a callee that is offline. They would all reach it on its return, when it has already
-      // dialled them itself.
+      // Callers do not wait for a called peer that is offline. On its return that peer dials them itself, and their
+      // waiting circuits would all arrive as duplicates.
       const standby = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
       if (standby === undefined || !this.#calls.has(call)) return standby;
       call.standby = standby;
@@ -319,7 +326,10 @@ export class RelayServer {
   }
 }
 
-/** Whether there is room for one more item from this address range, evicting another item if the policy allows. */
+/**
+ * Whether there is room for one more circuit or pending connection from the IP address range `prefix`. If `items` is
+ * full, it evicts one of another range, if the eviction policy allows.
+ */
 function makeRoom<Item extends { readonly hostPrefix: string }>(
   items: readonly Item[],
   max: number,

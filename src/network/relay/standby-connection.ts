@@ -9,7 +9,10 @@ import { HandoverConnection, READY } from './handover-connection.ts';
 const KEEPALIVE = new Uint8Array(0);
 
 export interface StandbyPort {
-  /** The callee presented its reservation secret. @returns whether the connection may stay */
+  /**
+   * The peer that opened this connection has presented the secret that proves its relay reservation.
+   * @returns whether the connection may stay
+   */
   identified(secret: Uint8Array): boolean;
   /** Called if the standby connection closes before it has become part of a circuit. */
   gone(): void;
@@ -51,7 +54,8 @@ export class StandbyConnection {
       this.#isIdentified = this.#port.identified(message);
       if (this.#isIdentified) return;
     } else if (this.#onAnswer !== undefined && message.length === 1 && message[0] === READY) {
-      // Hand over at once, because the first message of the circuit may be right behind.
+      // Stop reading the connection as relay protocol at once, because the next message may already belong to the
+      // circuit.
       this.connection.handOver();
       return this.#onAnswer(true);
     }

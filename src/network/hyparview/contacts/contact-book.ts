@@ -43,7 +43,8 @@ export class ContactBook {
     if (at < 0 && this.#entries.length < this.#max) at = this.#entries.push(contact) - 1;
     else if (at < 0 && this.#worked < this.#max) at = this.#worked + random.below(this.#max - this.#worked);
     if (at < 0) return false;
-    // The contact becomes the last of the former neighbours. The entry in that position moves to the freed slot.
+    // The list has former neighbours first, so the contact is placed right after them. The entry that was there moves
+    // to the slot that the contact had or was given.
     this.#entries[at] = this.#entries[this.#worked] as OverlayContact;
     this.#entries[this.#worked] = contact;
     this.#worked += 1;

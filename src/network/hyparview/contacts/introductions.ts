@@ -15,12 +15,18 @@ export const INTRODUCE_MS = 2_000;
 export const PROBE_STRANGER_MS = 250;
 
 interface Seeker {
-  /** The seeker's sequence number. Each new or repeated Seek gets the next one. */
+  /**
+   * The position of this peer's request for introductions (Seek) among all that arrived. A repeated request gets a new
+   * number.
+   */
   readonly number: number;
   readonly isDialable: boolean;
   /** Pals are introduced only to pals, so that strangers do not learn this node's pals. */
   readonly isPal: boolean;
-  /** The highest sequence number that has been considered for introductions to this seeker. */
+  /**
+   * This peer's progress through the others that asked for introductions: those whose request has a `number` up to this
+   * one have been introduced to it, or skipped.
+   */
   toldTo: number;
 }
 
@@ -35,11 +41,14 @@ export interface Introduction {
  * number.
  */
 export class Introductions {
-  /** Seekers, in the order of their sequence numbers. */
+  /** The peers that have asked for introductions, in the order of their latest requests. */
   readonly #seekers = new Map<PeerId, Seeker>();
   #last = 0;
 
-  /** Registers a seeker. A peer seeks again when it has a new topic or address, and is then introduced anew. */
+  /**
+   * Records a peer's request for introductions (Seek). A peer asks again when it has a new topic or address, and is
+   * then introduced anew.
+   */
   seeks(peer: PeerId, isDialable: boolean, isPal: boolean): void {
     this.#last += 1;
     this.#seekers.delete(peer);
@@ -50,7 +59,7 @@ export class Introductions {
     this.#seekers.delete(peer);
   }
 
-  /** The next batch of introductions for all seekers. Empty when none are pending. */
+  /** The next batch of introductions for all peers that have asked for them. Empty when none are pending. */
   next(): readonly Introduction[] {
     const all = [...this.#seekers];
     return all.flatMap(([to, seeker]) => {

@@ -13,21 +13,25 @@ import { ENOUGH_NEIGHBORS } from '../protocol/neighbor-search.ts';
 const PROBE_INTERVAL_MS = 60_000;
 const PROBE_SPREAD_PERCENT = 50;
 /**
- * A probe that is unlikely to help, as when this node has enough neighbours, is sent one time in this many (our
- * choice).
+ * A probe is a Neighbor request that heals a possible partition. One that is unlikely to help, as when this node has
+ * enough neighbours, is sent one time in this many (our choice).
  */
 export const RARE_PROBE_ODDS = 8;
 /**
- * A topic's address book of up to this size is probed in every round, and a larger one with probability 10 / entries.
+ * If a topic's address book has at most this many members, one of them is probed (asked to become a neighbour) in every
+ * round. With more, that happens with probability 10 / members.
  */
 const ALWAYS_PROBE_ENTRIES = 10;
 
-/** Time until the next {@link pickProbe}: 30,000 to 90,000 ms. */
+/** The time until this node next asks a member from the topic's address book to become a neighbour: 30 to 90 s. */
 export function probeDelayMs(random: Random): number {
   return jittered(PROBE_INTERVAL_MS, PROBE_SPREAD_PERCENT, random);
 }
 
-/** A random entry to probe that is no neighbour, or `undefined` to probe none this time. */
+/**
+ * Picks a random member from a topic's address book, which is no neighbour yet, to ask to become one. Returns
+ * `undefined` to skip this round.
+ */
 export function pickProbe(
   book: readonly OverlayContact[],
   isNeighbor: (peer: PeerId) => boolean,
@@ -41,10 +45,10 @@ export function pickProbe(
 }
 
 /**
- * Whether to probe a peer that a rendezvous node introduced, and that need not be in the topic. A node with enough
- * neighbours probes only occasionally, in case the topic is partitioned; this includes known members, which can replace
- * neighbours that forward nothing. A node with too few always probes, even after it has found a member, so that the
- * introducer cannot tell which of the introduced peers was the member.
+ * Whether to probe (send a Neighbor request to) a peer that a rendezvous node introduced, and that may not be in the
+ * topic. A node with enough neighbours probes only occasionally, in case the topic is partitioned. It then probes known
+ * members too, since they can replace neighbours that forward nothing. A node with too few neighbours always probes,
+ * even after it has found a member, so that the introducer cannot tell which of the introduced peers was the member.
  */
 export function shouldProbeStranger(neighbors: number, random: Random): boolean {
   return neighbors < ENOUGH_NEIGHBORS || random.below(RARE_PROBE_ODDS) === 0;

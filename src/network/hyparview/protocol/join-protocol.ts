@@ -46,7 +46,8 @@ export class JoinProtocol {
     const { active } = this.#views;
     const contact = { peer: from, record };
     // If both peers have sent each other a request at once, both requests count as accepted (test/rules.md#h17), and
-    // both sides take the larger generation. If we sent a Join, its JoinReply still brings contacts.
+    // both sides identify the new link by the larger of the two requests' generation numbers. If we sent a Join, its
+    // JoinReply still brings contacts.
     const crossing = this.#search.requests.get(from);
     const accepted = this.#views.mayAdmit(from, leaf) && (leaf || crossing !== undefined || this.#hasRoom(from));
     if (accepted) {
@@ -115,8 +116,9 @@ export class JoinProtocol {
   }
 
   /**
-   * Whether a newcomer gets a slot, by the rate limit on displacing joins. Without the limit, many joins through one
-   * contact would split the topic into islands (test/rules.md#h16).
+   * Whether a newcomer gets a slot in the active view. If the view is full, only `joinsPerSecond` newcomers a second
+   * may displace a neighbour. Without that limit, many joins through one contact would partition the topic
+   * (test/rules.md#h16).
    */
   #hasRoom(peer: PeerId): boolean {
     if (!this.#views.active.isFull || this.#views.isNeighbor(peer)) return true;

@@ -28,9 +28,9 @@ export class NeighborProtocol {
   }
 
   /**
-   * Handles a Neighbor request as in HyParView: `high` priority always gets a slot, `low` only a free one. Our
-   * additions are the `probe` priority (test/rules.md#address-book), requests that cross (test/rules.md#h17) and offers
-   * (test/rules.md#offers).
+   * Handles a Neighbor request as in HyParView: `high` priority always gets a slot, `low` only a free one. We add the
+   * priority `probe`, which heals partitions (test/rules.md#address-book), handle two peers that ask each other at once
+   * (test/rules.md#h17), and suggest another peer in the reply (test/rules.md#offers).
    */
   onNeighbor(from: PeerId, { generation, priority, leaf, record }: Neighbor): void {
     const { active } = this.#views;
@@ -38,7 +38,8 @@ export class NeighborProtocol {
     const crossing = this.#search.requests.get(from);
     if (crossing !== undefined) {
       // If both peers have sent each other a request at once, both requests count as accepted without a reply, and both
-      // sides take the larger generation. If we sent a Join, its JoinReply still brings contacts.
+      // sides identify the new link by the larger of the two requests' generation numbers. If we sent a Join, its
+      // JoinReply still brings contacts.
       if (crossing.purpose !== 'join') this.#search.requests.take(from);
       return this.#onGranted(crossing, Math.max(crossing.generation, generation), null);
     }
@@ -52,8 +53,8 @@ export class NeighborProtocol {
         offer: leaf || this.#views.isDismissed(from) ? null : this.#pairUp(contact),
       });
     const displaced = this.#search.link(contact, leaf, generation, priority === 'probe');
-    // Accepting a `probe` may displace a neighbour at each end, so the reply names the one displaced here, and the two
-    // displaced peers can link to each other.
+    // Accepting a request of the priority `probe`, which heals partitions, may displace a neighbour at each end. So the
+    // reply names the neighbour displaced here, and the two displaced peers can link to each other.
     return this.#step.send(from, {
       type: 'NeighborReply',
       generation,
@@ -77,7 +78,8 @@ export class NeighborProtocol {
 
   /**
    * Handles an answer to a request that timed out or was never made (test/rules.md#h13). An acceptance from a neighbour
-   * updates the link's generation; from any other peer it is answered with a Disconnect.
+   * updates the generation, the number that identifies the neighbour link. An acceptance from any other peer is
+   * answered with a Disconnect.
    */
   onLateReply(from: PeerId, generation: Generation, accepted: boolean, type: OverlayMessage['type']): void {
     const link = this.#views.active.get(from);
@@ -93,7 +95,8 @@ export class NeighborProtocol {
 
   /**
    * Handles HyParView's Disconnect: the neighbour moves to the passive view, unless it left the topic
-   * (test/rules.md#h6), and we ask another peer (test/rules.md#h5). Our addition is the generation (test/rules.md#h13).
+   * (test/rules.md#h6), and we ask another peer (test/rules.md#h5). Unlike in HyParView, a Disconnect is ignored if its
+   * generation number names an earlier link to the same peer (test/rules.md#h13).
    */
   onDisconnect(from: PeerId, { generation, alive, offer }: Disconnect): void {
     const link = this.#views.active.get(from);

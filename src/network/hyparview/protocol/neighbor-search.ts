@@ -45,7 +45,8 @@ export class NeighborSearch {
     this.#step = step;
     this.#views = members;
     this.requests = new PendingRequests(config.maxRequests);
-    // Generations start at random: a Disconnect from before a restart must not match a link from after it.
+    // Generation numbers, which identify neighbour links, start at random: a Disconnect from before a restart must not
+    // match a link from after it.
     this.#generation = random.below(U32);
     this.#repairDelayMs = config.repairFirstMs;
   }
@@ -228,8 +229,8 @@ export class NeighborSearch {
 
   #nextCandidate(): OverlayContact | undefined {
     if (this.requests.isFull) return undefined;
-    // This is cheaper than `mayAsk`, which took 17 % of a simulation of 100,000 nodes. It suffices because the passive
-    // view contains neither this node nor its neighbours.
+    // This test is cheaper than the full check in `mayAsk`, which took 17 % of a simulation of 100,000 nodes. It need
+    // not exclude this node and its neighbours, because the passive view contains neither.
     const isOpen = ({ peer }: OverlayContact): boolean => !this.#avoided.has(peer) && !this.requests.has(peer);
     return pick(this.#views.passive.contacts.filter(isOpen), this.#random);
   }

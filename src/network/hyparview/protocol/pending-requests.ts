@@ -7,7 +7,7 @@ export interface PendingRequest {
   readonly generation: Generation;
   /**
    * Why the request was sent. `join` is a Join. The others are Neighbor requests: `fill` for a free slot, `welcome` at
-   * the end of a ForwardJoin, `probe` for an entry of the address book.
+   * the end of a ForwardJoin, `probe` to a member from the topic's address book, to heal a possible partition.
    */
   readonly purpose: 'join' | 'fill' | 'welcome' | 'probe';
   readonly priority: Priority;

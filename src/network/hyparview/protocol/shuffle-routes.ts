@@ -24,7 +24,10 @@ export class ShuffleRoutes {
     this.#memoryMs = memoryMs;
   }
 
-  /** Records a route. A walk that passes this node twice keeps its first return route, which is shorter. */
+  /**
+   * Records the previous and next hop of a forwarded Shuffle, so that its reply can travel back. A Shuffle that passes
+   * this node twice keeps its first previous hop, which gives the shorter way back.
+   */
   remember(origin: PeerId, nonce: number, previous: PeerId, next: PeerId, nowMs: number): void {
     this.#expire(nowMs);
     for (const walk of this.#walks) {

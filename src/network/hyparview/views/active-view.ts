@@ -21,8 +21,8 @@ export interface NeighborLink {
   walks: number;
   walksSinceMs: number;
   /**
-   * Whether the neighbour has sent its parting ShuffleReply, which precedes a Disconnect. Only one is accepted per
-   * link.
+   * Whether the neighbour has sent the unsolicited ShuffleReply with which a peer suggests other contacts just before
+   * it disconnects. Only one is accepted per link.
    */
   sentParting: boolean;
 }
@@ -105,8 +105,8 @@ export class ActiveView {
   }
 
   /**
-   * The neighbour to drop when a full active view must make room: a random one, or for a probe the youngest. Unlike in
-   * HyParView, the oldest links (anchors) are exempt.
+   * The neighbour to drop when a full active view must make room: a random one, or the youngest if the new neighbour
+   * comes from a probe, which heals partitions. Unlike in HyParView, the oldest links (anchors) are exempt.
    */
   evictionCandidate(which: 'any' | 'youngest', nowMs: number): NeighborLink | undefined {
     const guests = this.#members.slice(this.#anchors(nowMs));

@@ -41,7 +41,9 @@ export interface AddressManagerOptions {
   readonly maxRecords: number;
   readonly maxTopicRecords: number;
   isPal(peer: PeerId): boolean;
-  /** Whether this node may dial the address when it comes from a peer that is no pal. The dial guard decides. */
+  /**
+   * Whether this node may dial the address when it comes from a peer that is no pal. See untrusted-address-guard.ts.
+   */
   allows(address: string): boolean;
   /** This node has signed a new address record, which all linked peers must get. */
   renewed(record: Uint8Array): void;
@@ -148,7 +150,8 @@ export class AddressManager {
     const read = this.#book.read(record, clock.now());
     if (!read.ok) return read;
     const { id, dialable, addresses } = read.record;
-    // This node's own address record passes the check below, because the HyParView core filters it out itself.
+    // A contact is useful only if this node may dial one of its addresses. Pals are exempt, and so is this node's own
+    // record, which the HyParView core filters out itself.
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
     const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };
@@ -163,7 +166,7 @@ export class AddressManager {
     return this.#book.topic(topic);
   }
 
-  /** Schedules a write of the address book. Call this after changing a topic's contact book. */
+  /** Schedules a write of the address book to disk. Call this after changing the known members of a topic. */
   topicChanged(): void {
     this.#cancelTopicsWrite ??= this.#options.clock.after(TOPICS_WRITE_DELAY_MS, () => this.#write());
   }
@@ -201,8 +204,8 @@ export class AddressManager {
   }
 
   /**
-   * Writes pending changes of the address book at once, after the user added a pal, which may never send its address
-   * again.
+   * Writes pending changes of the address book at once. Call it when the user has added a pal, because that pal may
+   * never send its address again.
    */
   befriended(): void {
     if (this.#cancelWrite !== undefined) this.#write();

@@ -7,7 +7,7 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { MAX_RECORD_BYTES, readAddressRecord, untimelyReason } from './address-record.ts';
 import type { AddressRecord, ReadRecord } from './address-record.ts';
 
-/** The most records in the cache (our choice: twice `limits.maxAddressRecords`, 1 MiB at most). */
+/** The most verified address records in the cache (our choice: twice `limits.maxAddressRecords`, 1 MiB at most). */
 export const MAX_KNOWN_RECORDS = 1_000;
 
 export class AddressRecordCache {

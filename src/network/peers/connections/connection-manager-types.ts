@@ -25,9 +25,12 @@ export interface NextAction {
 
 /** A peer or an address that is dialled until there is a link. */
 export interface DialTarget {
-  /** A peer id, or an address. */
+  /** The peer id or the address to dial. */
   readonly target: string;
-  /** The target's peer. For an address: the peer that it names, or the last one found there. */
+  /**
+   * The peer to be reached. If an address is dialled, this is the peer id in that address, or else the last peer found
+   * there.
+   */
   peer: PeerId | undefined;
   readonly reasons: Set<LinkReason>;
   /** Failed rounds of dials, and short-lived links, since the back-off was last reset. */
@@ -69,7 +72,10 @@ interface Reservation {
 /** An input of the connection manager. */
 export type ConnectionInput =
   | { readonly type: 'PalChanged'; readonly change: PalsEvent }
-  /** Keep a link to a peer, or to the node at an address. `peer`: the one that the target names, if any. */
+  /**
+   * Keep a link to `target`, which is a peer id or an address. `peer`: the peer id that `target` is or contains, if
+   * any.
+   */
   | { readonly type: 'Needed'; readonly target: string; readonly peer: PeerId | undefined; readonly why: LinkReason }
   | { readonly type: 'Released'; readonly target: string; readonly why: LinkReason }
   /** An agent or a topic of this node, or the peer itself, stopped using the link, which may now be idle. */
@@ -119,7 +125,7 @@ export type ConnectionInput =
 
 /** An effect that the connection manager asks its driver to perform. */
 export type ConnectionEffect =
-  /** Dial the addresses of a peer, or those that an address stands for, until one answers. */
+  /** Dial `target`, which is a peer id or an address: try all addresses that it resolves to, until one answers. */
   | { readonly type: 'Search'; readonly target: string }
   /** There is a link to the node at a needed address. */
   | { readonly type: 'Found'; readonly address: string; readonly peer: PeerId }

@@ -44,7 +44,7 @@ const ADDRESS_REDIAL_MS = 10_000;
 const LINGER_MS = 1_000;
 /**
  * The interval between two rounds of asking mutual pals for the addresses of pals without a link, ± 50 % (our choice:
- * the same as between the probes of a topic's address book).
+ * the same as between a topic's attempts to heal a partition).
  */
 const FIND_INTERVAL_MS = 60_000;
 /** The most missing pals to ask one peer about at once (our choice). Larger sets are sampled at random. */
@@ -78,8 +78,8 @@ export class ConnectionManager {
   /** A lower bound on the next deadline. A cancelled action may leave it too early. */
   #earliestMs = Infinity;
   /**
-   * How many pals and other peers (strangers) awaited a link when the timer last fired. Larger counts stretch the
-   * back-off.
+   * How many pals, and how many other peers (strangers), this node was trying to reach when the timer last fired. The
+   * more there are, the longer the back-off between two dials of each.
    */
   #dialCounts = { pals: 0, strangers: 0 };
   /** When mutual pals are next asked for the addresses of pals without a link. */
@@ -117,7 +117,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Whether a relay reservation is opening or will be retried soon. `undefined` if none is opening or due for a retry.
+   * Whether it is worth waiting for a relay address. True if a reservation is opening, or a lost one will be retried
+   * soon. False if the relays refused or keep failing. `undefined` if no reservation is opening or has failed.
    */
   get isReservationPending(): boolean | undefined {
     const failed = [...this.#linked].filter(({ next }) => next?.how === 'door');
@@ -127,8 +128,9 @@ export class ConnectionManager {
   }
 
   /**
-   * How much the link to a peer is needed. An app's watch or poke makes it only `used`, not `needed`, because a
-   * stranger can get an app to subscribe to it.
+   * Ranks the link to a peer: `needed` for a pal or an address that the user named, `used` while something else uses
+   * it, or else `idle`. An app's watch or poke makes it only `used`, because a stranger can get an app to subscribe to
+   * it.
    */
   needOf(peer: PeerId): LinkNeed {
     const known = this.#peers.get(peer);
@@ -225,7 +227,7 @@ export class ConnectionManager {
     if (entry !== undefined) this.#releaseIfUnwanted(entry);
   }
 
-  /** Stops dialling a target once no reason for a link is left. */
+  /** Stops dialling a peer or an address once no reason for a link to it is left. */
   #releaseIfUnwanted(entry: DialTarget): void {
     if (isWanted(entry)) return;
     this.#addressTargets.delete(entry.target);
@@ -243,7 +245,7 @@ export class ConnectionManager {
     this.#plan(known, 'end', undefined, 0);
   }
 
-  // Dials.
+  // Dialling peers and addresses, and handling the results.
 
   #search(entry: DialTarget): void {
     if (entry.next?.how === 'dial') entry.next = undefined;
@@ -255,8 +257,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Whether `maxLinks` allows another dial. Peers that are no pals get half of the slots. Links that are not `needed`
-   * do not count, because they can be evicted.
+   * Whether `maxLinks` allows another dial. Peers that are no pals get half of the slots. Only links to pals and to
+   * addresses that the user named count as taken slots, because all others can be evicted.
    */
   #mayDial(entry: DialTarget): boolean {
     const room = this.#options.limits.maxLinks / (isStranger(entry) ? 2 : 1) - this.#searches.size;
@@ -328,10 +330,10 @@ export class ConnectionManager {
     known.link = known.next = undefined;
     this.#linked.delete(known);
     if (known.reservation?.address === undefined) this.#dropReservation(known);
-    // A link that lasted `STABLE_MS` resets the back-off. So does one that broke earlier, but the redial delay then
-    // counts from the time at which it would have become stable. So a flaky connection is redialled within seconds, and
-    // faking one gains a peer nothing: it could as well keep the link. A peer that accepts and then sends goaway early
-    // does not reset the back-off.
+    // A link that lasted `STABLE_MS` resets the redial back-off. So does a link that failed earlier, so that a flaky
+    // connection is redialled within seconds. The delay then counts from when the link would have lasted `STABLE_MS`,
+    // so a peer gains nothing by faking a failure. A link that the peer closes early on purpose does not reset the
+    // back-off.
     const mayRestart = restartMs === this.#nowMs || isBroken;
     for (const entry of this.#dialled()) {
       if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;
@@ -339,8 +341,8 @@ export class ConnectionManager {
         mayRestart &&
         restartMs + this.#capMs(entry, 'dial', 0) < this.#nowMs + this.#capMs(entry, 'dial', entry.failures);
       if (restarts) entry.failures = 0;
-      // A node that evicts this link as `crowded` is at its link limit, so its bootstrap address gets the longest
-      // back-off. Pals are redialled as usual.
+      // A peer that closes the link with the reason `crowded` is at its link limit. If it was dialled as a bootstrap
+      // address, that address gets the longest back-off. Pals are redialled as usual.
       if (reason === CROWDED && entry !== known) entry.failures = Infinity;
       this.#backOff(entry, 'lost', restarts ? restartMs : this.#nowMs);
     }
@@ -413,8 +415,8 @@ export class ConnectionManager {
   /** Plans the retry of a reservation: soon, or much later if the relay refused. */
   #onReservationClosed(known: PeerState, address: string | undefined, why: 'refused' | 'broken'): void {
     const { reservation, link } = known;
-    // Ignore a closure that is not about the current reservation: after a broken link, two requests may both be
-    // answered.
+    // Ignore the report if it is about another relay reservation than the current one: after a broken link, the relay
+    // may answer two requests.
     if (reservation !== undefined && reservation.address === address) {
       known.reservation = undefined;
       this.#relays.delete(known);
@@ -449,7 +451,7 @@ export class ConnectionManager {
     this.#planRelaysAndHolePunches();
   }
 
-  // Timers.
+  // The timer, and the planning of delayed actions such as redials.
 
   #onTimerFired(): void {
     this.#timerMs = this.#earliestMs = Infinity;
@@ -474,8 +476,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Plans a target's next action, with jitter: the delay is random, between two thirds of its back-off limit (`#capMs`)
-   * and that limit.
+   * Plans the next action for a peer or an address, such as a redial. The delay has jitter: it is random, between two
+   * thirds of the current back-off and all of it.
    */
   #plan(
     entry: DialTarget,
@@ -506,7 +508,7 @@ export class ConnectionManager {
     this.#earliestMs = Math.min(this.#earliestMs, atMs);
   }
 
-  // The table of peers.
+  // Looking up and updating the state of each peer.
 
   #stateOf(peer: PeerId): PeerState {
     const known = this.#peers.get(peer) ?? {
@@ -523,7 +525,10 @@ export class ConnectionManager {
     return known;
   }
 
-  /** Updates reservations and plans after a change of a peer's state, and forgets a peer that has no state left. */
+  /**
+   * Handles a change of a peer's state: reconsiders relay reservations and hole punching, and forgets the peer if it is
+   * neither wanted nor linked.
+   */
   #changed(known: PeerState): void {
     if (!this.#mayRelay(known)) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
@@ -561,7 +566,7 @@ function isWanted(entry: DialTarget | PeerState): boolean {
   return entry.reasons.size > 0 || ('isPal' in entry && entry.isPal);
 }
 
-/** Whether a target is a peer that is no pal. An address that the user named is never a stranger. */
+/** Whether the peer to be dialled is no pal. An address that the user named never counts as a stranger. */
 function isStranger(entry: DialTarget | PeerState): boolean {
   return 'isPal' in entry && !entry.isPal;
 }

@@ -29,7 +29,8 @@ export async function connectPeer(
     links.connect(formatAddress(parseAddress(address).url, peer), options);
   const page = pageHost();
   const [near, far] = splitByLikelihood(addresses, page === undefined ? [...ownHosts(), '127.0.0.1'] : [page]);
-  // A browser may prompt the user before it dials another private network, so it tries `far` only after `near`.
+  // A browser may prompt the user before it dials another private network. So it dials the unlikely addresses (`far`)
+  // only after the likely ones (`near`) have failed.
   const rounds = page === undefined ? [[...near, ...far]] : [near, far];
   const errors: unknown[] = [];
   for (const round of rounds) {

@@ -105,8 +105,8 @@ export class ConnectionDriver {
       case 'Search':
         return void this.#search(effect.target);
       case 'Found':
-        // The event is deferred: the user may have named the address just now, and must get no event before that call
-        // returns.
+        // Report the peer in the next turn: the app may be inside the call that named this address, and must get no
+        // event before that call returns.
         return void nextTurn(() => port.links.isUp(effect.peer) && port.found(effect.peer, effect.address));
       case 'End':
         return port.links.isDialled(effect.peer) ? port.links.disconnect(effect.peer, 'unneeded') : undefined;

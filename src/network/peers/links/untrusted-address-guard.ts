@@ -19,7 +19,10 @@ import { pathSuffixIn } from '../../../transport/address/relay-address.ts';
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;
-/** The most addresses whose private network is cached (our choice: about as many as 500 records name). */
+/**
+ * The size of the cache that maps an address to its private network, if it is on one (our choice: about as many
+ * addresses as 500 address records hold).
+ */
 const MAX_KNOWN = 1_000;
 /**
  * The most hosts whose dials are counted, and the most trusted hosts (our choice: ten times as many as a topic dials in
@@ -27,8 +30,8 @@ const MAX_KNOWN = 1_000;
  */
 const MAX_HOSTS = 1_000;
 /**
- * Dials a minute of one host that a pal names, at addresses where the pal was never reached (our choice: about as many
- * as the back-off allows in the first minute).
+ * The most dials a minute to one host, at addresses that a pal announced but was never reached at (our choice: about as
+ * many as the redial back-off allows in the first minute).
  */
 const MAX_DIALS_FOR_PAL = 10;
 
@@ -92,7 +95,8 @@ export class UntrustedAddressGuard {
         ? { ok: true, admits: (ip) => isHarmless(address, ip) }
         : { ok: false };
     }
-    // An address that worked stays allowed: a group member on the LAN is often no pal, and the LAN may be untrusted.
+    // An address at which this peer was reached before stays allowed, even on a private network that is not trusted
+    // otherwise. Group members on the same LAN need this, since they are often no pals.
     if (discover && peer !== undefined && hasWorked(peer, address))
       return isHarmless(address, host) && this.#take(this.#keyOf(address))
         ? { ok: true, admits: (ip) => isHarmless(address, ip) }
@@ -108,7 +112,10 @@ export class UntrustedAddressGuard {
     return isHarmless(address, host) && this.#allowsHost(host) && this.#take(this.#keyOf(address));
   }
 
-  /** Like {@link take}, for an IP address that a name resolved to, because a thousand names may lead to one host. */
+  /**
+   * Whether the IP address that a stranger's host name resolved to may be dialled now. A yes counts against the rate
+   * limit of that IP address, because a thousand names may lead to one host.
+   */
   takeResolved(ip: string): boolean {
     return this.#allowsHost(ip) && (this.#hosts.has(ip) || this.#take(ip));
   }
@@ -147,8 +154,8 @@ export class UntrustedAddressGuard {
 }
 
 /**
- * Whether an address is safe from request forgery: its host is public, or it has no path other than a relay or LAN
- * suffix.
+ * Whether an address is safe from request forgery: its host is public, or its URL has no path other than those that
+ * hearsay defines for relays and LAN discovery, such as `/to/<reservation id>`.
  * @param host the address's host, or the IP address that it resolved to
  */
 function isHarmless(address: string, host: string): boolean {

@@ -1,5 +1,6 @@
 /**
- * The local source `links`, which tells agents of this node when links come up and go down. The pals agent watches it.
+ * A built-in source of facts named `links`, which this node's agents can watch to learn when links come up and go down.
+ * The pals agent watches it.
  */
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -18,7 +19,10 @@ export class LinkChangeSource implements LocalSource {
   readonly #peers: () => readonly PeerId[];
   readonly #watchers = new Set<LocalWatcher>();
 
-  /** @param peers lists the peers that have a link now */
+  /**
+   * Creates the source that tells local agents of link changes.
+   * @param peers lists the peers that have a link now
+   */
   constructor(peers: () => readonly PeerId[]) {
     this.#peers = peers;
   }

@@ -104,7 +104,7 @@ export class Overlays implements LocalSource {
   /** Pending dials, by peer. */
   readonly #dials = new Map<PeerId, Promise<void>>();
   readonly #now: () => number;
-  /** The lazily loaded class. Undefined until {@link load} resolves. */
+  /** The class `TopicOverlay`, which is imported on demand. Undefined until {@link load} resolves. */
   #TopicOverlay: typeof TopicOverlay | undefined;
   #closed = false;
 
@@ -188,7 +188,10 @@ export class Overlays implements LocalSource {
     return Array.from(this.#running, ([topic, { overlay }]) => ({ topic, isAlone: overlay.isAlone }));
   }
 
-  /** Joins or probes a topic through a linked peer that seems to be a member. @param topic its name on the wire */
+  /**
+   * Asks a linked peer that seems to be a member of a topic to become a neighbour in its overlay.
+   * @param topic the topic's name on the wire
+   */
   memberAt(topic: string, peer: PeerId): void {
     this.#running.get(topic)?.overlay.hostUp(peer);
   }
@@ -265,7 +268,9 @@ export class Overlays implements LocalSource {
     this.#rendezvous.linkUp();
   }
 
-  /** Tries to join or probe every open topic through a bootstrap node, to which there is now a link. */
+  /**
+   * Handles a new link to a bootstrap node: asks that node to become a neighbour in the overlay of every running topic.
+   */
   hostUp(peer: PeerId): void {
     for (const { overlay } of this.#running.values()) overlay.hostUp(peer);
   }
@@ -320,7 +325,7 @@ export class Overlays implements LocalSource {
       clock,
       isTarget,
       isSeeking: () => this.#port.discover && open().length > 0,
-      // Nodes of link protocol v1 would close the link on a Seek.
+      // Skip peers of link protocol v1, which would close the link on a request for introductions (Seek).
       hosts: () => this.#hosts().filter((peer) => links.versionOf(peer) > FIRST_VERSION),
       recordOf: (peer) => {
         const { record } = addresses.contact(peer);

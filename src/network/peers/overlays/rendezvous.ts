@@ -24,7 +24,7 @@ export interface RendezvousPort {
    * introductions.
    */
   send(peer: PeerId, strangers: readonly Uint8Array[] | undefined): void;
-  /** Probes an introduced peer in all open topics. */
+  /** Asks a peer that another node introduced to become a neighbour, in each public topic of this node. */
   meet(stranger: OverlayContact): void;
 }
 
@@ -60,8 +60,9 @@ export class Rendezvous {
   }
 
   /**
-   * Whether the peer has answered a Seek. Such a node also remembers the topics that it declined, and asks back if it
-   * opens one, so this node need not repeat its Join.
+   * Whether the peer has answered a request for introductions (Seek). Such a peer also remembers the Joins that it
+   * declined for unknown topics, and sends a request of its own if it opens one of them. So this node need not repeat
+   * its Join.
    */
   introduces(peer: PeerId): boolean {
     return this.#introducers.has(peer);
@@ -115,7 +116,8 @@ export class Rendezvous {
 
   readonly #seek = (): void => {
     if (!this.#port.isSeeking()) return;
-    // `#asked` is cleared only now, because answers to the previous Seek may arrive until then.
+    // Forget which peers were asked for introductions only now, just before asking again, because their answers to the
+    // previous request are accepted only while they are in `#asked`.
     if (this.#isAnew) this.#asked.clear();
     this.#isAnew = false;
     for (const host of this.#port.hosts()) {

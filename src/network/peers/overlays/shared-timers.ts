@@ -20,9 +20,12 @@ interface TimerBucket {
 export class SharedTimers implements Pick<Clock, 'after'> {
   readonly #clock: Clock;
   readonly #now: () => number;
-  /** A random offset of the buckets, so that nodes that started together do not wake together. */
+  /**
+   * A random offset of the time slots in which timers fire together, so that nodes that started together do not wake
+   * together.
+   */
   readonly #phaseMs: number;
-  /** Pending buckets, by their index on the time axis. */
+  /** The pending timers, grouped by the number of the time slot in which they fire together. */
   readonly #buckets = new Map<number, TimerBucket>();
 
   constructor(clock: Clock, random: Random) {

@@ -52,7 +52,10 @@ export interface TopicOverlayPort {
   released(peer: PeerId): void;
   /** Peers with a link that may be in the topic: bootstrap nodes and pals. */
   hosts(): readonly PeerId[];
-  /** Whether a peer that declined a topic on this link will itself ask to join if it opens that topic later. */
+  /**
+   * Whether the peer remembers the Joins that it declined for unknown topics, and sends a request of its own if it
+   * opens such a topic while the link lasts.
+   */
   remembers(peer: PeerId): boolean;
   /** The peer as an overlay contact, with its newest address record. */
   contactOf(peer: PeerId): OverlayContact;
@@ -76,17 +79,20 @@ export class TopicOverlay {
   /** The Join or Neighbor request to send once each pending dial succeeds. All dials are to peers in `#used`. */
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
-   * The latest peers that declined a request because they do not know the topic. Requests to them must not depend on
-   * whether this node has neighbours. Otherwise they could introduce a peer, and learn that it is a member when the
-   * requests stop.
+   * The latest peers that declined a Join or Neighbor request because they do not know the topic. This node treats them
+   * the same whether it has neighbours or not. If it asked them only while alone, one of them could introduce a peer,
+   * see the requests stop, and so learn that this peer is a member.
    */
   readonly #outside = new Set<PeerId>();
-  /** The latest members that were lost or unreachable, and have sent nothing since. Probes prefer them. */
+  /**
+   * The latest members that were lost or unreachable, and have sent nothing since. They are asked first when this node
+   * tries to heal a partition.
+   */
   readonly #lost = new Set<PeerId>();
   readonly #inputs: OverlayInput[] = [];
   /**
-   * Peers that became neighbours in a private topic for the first time during this step. `#nameAbsent` then tells them
-   * of other members.
+   * The peers that became neighbours for the first time during the current HyParView step, if the topic is private.
+   * Afterwards each is sent the contacts of known members that are not neighbours.
    */
   readonly #newcomers: PeerId[] = [];
   #stepping = false;
@@ -145,8 +151,8 @@ export class TopicOverlay {
   }
 
   /**
-   * Joins or probes through a linked peer: a bootstrap node, or a peer that asked for the topic before it was open
-   * here. The peer may know members that this node does not, as after a partition.
+   * Asks a linked peer to become a neighbour. The peer is a bootstrap node, or a peer that asked for the topic before
+   * it was open here. The peer may know members that this node does not, as after a partition.
    */
   hostUp(peer: PeerId): void {
     const contact = this.#port.contactOf(peer);
@@ -219,8 +225,8 @@ export class TopicOverlay {
     const { peer } = contact;
     this.#used.add(peer);
     if (this.#port.send(peer, message)) return;
-    // HyParView may time out and send a new request before this dial ends. The dial then leaves the newer request
-    // alone.
+    // HyParView may time out and send the peer a newer request before this dial ends. The result of this dial must then
+    // not be applied to that newer request.
     const ended = (act: () => void): void => {
       if (this.#dials.get(peer) !== message) return this.#port.released(peer);
       this.#dials.delete(peer);

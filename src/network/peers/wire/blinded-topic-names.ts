@@ -25,7 +25,7 @@ interface Names {
   /** This node's name for each topic. `theirs` holds the peer's. */
   readonly ours: Map<string, string>;
   readonly theirs: Map<string, string>;
-  /** The inverse of `theirs`: the topic for each of the peer's names. */
+  /** The topic for each blinded name that the peer uses in its messages to this node. */
   readonly topics: Map<string, string>;
 }
 
@@ -34,7 +34,10 @@ export class TopicNames {
   readonly #running: () => Iterable<string>;
   readonly #names = new Map<PeerId, Names>();
 
-  /** @param running the topics that run here */
+  /**
+   * Creates an empty cache of blinded topic names.
+   * @param running the topics that run here
+   */
   constructor(self: PeerId, running: () => Iterable<string>) {
     this.#self = self;
     this.#running = running;

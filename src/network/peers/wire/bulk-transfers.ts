@@ -24,7 +24,10 @@ export class BulkTransfers {
     this.#links = links;
   }
 
-  /** Awaits a transfer from a peer until {@link forget}. @returns the transfer number, to put into the request */
+  /**
+   * Registers `take` as the receiver of a bulk transfer from a peer, until {@link forget} is called.
+   * @returns the transfer's number, which the request to the peer must name
+   */
   expect(from: PeerId, take: PieceReceiver): number {
     this.#last = (this.#last + 1) >>> 0;
     this.#awaited.set(this.#last, { from, take });

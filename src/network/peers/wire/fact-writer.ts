@@ -24,7 +24,10 @@ export class FactWriter implements FactSink {
   /** The encoded header of Rumors messages. Built on first use, because most topics are quiet. */
   #rumorsHead: Uint8Array | undefined;
 
-  /** @param isClosed whether the node is closing, after which nothing more is sent */
+  /**
+   * Creates the writer for the peer's subscription with the number `sub`.
+   * @param isClosed whether the node is closing, after which nothing more is sent
+   */
   constructor(peer: PeerId, sub: number, port: LinkSender, isClosed: () => boolean) {
     this.#peer = peer;
     this.#sub = sub;

@@ -15,7 +15,7 @@ export interface BarriersPort {
   /** A local barrier: calls back once all events that are queued now have been processed. */
   barrier(done: () => void): void;
   send(peer: PeerId, message: NodeMessage): void;
-  /** An outgoing barrier has completed or failed. */
+  /** A flush barrier, this node's request that the peer confirm all earlier messages, has completed or failed. */
   ended(peer: PeerId, session: PeerSession): void;
 }
 
@@ -26,7 +26,10 @@ export class FlushBarriers {
     this.#port = port;
   }
 
-  /** Sends a barrier. Calls `done` when it completes, or with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`. */
+  /**
+   * Asks the peer to confirm that it has processed all earlier messages. Calls `done` once it has, or with
+   * `HEARSAY_TIMEOUT` after `pokeTimeoutMs`.
+   */
   ask(peer: PeerId, session: PeerSession, done: (error?: HearsayError) => void): void {
     const number = session.number();
     const { pokeTimeoutMs } = this.#port.limits;
@@ -49,14 +52,20 @@ export class FlushBarriers {
     this.#port.barrier(() => this.#port.send(peer, { type: 'Barrier', number }));
   }
 
-  /** Handles a peer's Barrier. If another arrives before the acknowledgement, one acknowledgement covers both. */
+  /**
+   * Handles a peer's Barrier message, which asks this node to confirm that it has processed all earlier messages. If
+   * another arrives before the acknowledgement, one acknowledgement covers both.
+   */
   asked(peer: PeerId, session: PeerSession, number: number): void {
     session.asked = number;
     session.isDrained = false;
     if (!session.isDraining) this.#drain(peer, session);
   }
 
-  /** Drains the local event queue for a peer's barrier. Runs once at a time, however often the peer asks. */
+  /**
+   * Waits until this node has processed the events that were queued before a peer's Barrier message. Only one such wait
+   * runs at a time, however many Barriers the peer sends.
+   */
   #drain(peer: PeerId, session: PeerSession): void {
     const number = session.asked;
     session.isDraining = true;
@@ -70,8 +79,8 @@ export class FlushBarriers {
   }
 
   /**
-   * Acknowledges the peer's barrier once the earlier local events are processed and this node's watches on the peer are
-   * answered.
+   * Acknowledges the peer's Barrier message if it is time to: the events queued before it are processed, and this
+   * node's watches on the peer are answered.
    */
   check(peer: PeerId, session: PeerSession): void {
     const { asked } = session;
@@ -81,7 +90,10 @@ export class FlushBarriers {
     this.#port.send(peer, { type: 'BarrierAck', number: asked });
   }
 
-  /** Handles a BarrierAck, which also covers all earlier barriers. */
+  /**
+   * Handles a BarrierAck, by which the peer confirms that it has processed everything before one of this node's Barrier
+   * messages. It covers all earlier Barriers too.
+   */
   answered(session: PeerSession, number: number): void {
     if (!session.barriers.has(number)) return;
     for (const [each, barrier] of [...session.barriers]) {

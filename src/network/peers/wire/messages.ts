@@ -34,7 +34,7 @@ export type NodeMessage =
     }
   /** The answer to a Poke. `refused` is "" when accepted. */
   | { readonly type: 'PokeAck'; readonly number: number; readonly refused: string }
-  /** A signed address record: the sender's own, or the answer to a Find. */
+  /** A signed address record: the sender's own, or that of a peer whose address the receiver asked for with a Find. */
   | { readonly type: 'Record'; readonly record: Uint8Array }
   /** Requests a BarrierAck once the receiver has processed all earlier messages, and its watches are answered. */
   | { readonly type: 'Barrier'; readonly number: number }

@@ -1,7 +1,7 @@
 /**
- * Routes node messages, and tracks watches and pokes across links in both directions. It touches no socket itself. A
- * watch lasts until it is kicked or left: a refusal may be followed by an acceptance, and each new link sends the watch
- * again.
+ * Routes the messages between nodes, and tracks watches and pokes in both directions. It touches no socket itself. A
+ * watch lasts until the publisher kicks it or the subscriber leaves. So a refused watch may still be accepted later,
+ * and each new link sends the watch again.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -269,7 +269,10 @@ export class MessageRouter {
     }
   }
 
-  /** Runs a reader of an exchange frame, and disconnects the peer if the frame is malformed. */
+  /**
+   * Calls `read`, which decodes a peer's frame of rumors or receipts, and disconnects the peer if the frame is
+   * malformed.
+   */
   #guard(peer: PeerId, read: () => void): void {
     try {
       read();
@@ -322,7 +325,10 @@ export class MessageRouter {
     });
   }
 
-  /** Refuses a poke before it reaches an agent's queue, if the peer waits for too many answers. */
+  /**
+   * Handles a peer's poke. If too many of that peer's pokes are still unanswered, it is refused before it reaches an
+   * agent's queue.
+   */
   #onPoke(
     peer: PeerId,
     session: PeerSession,
@@ -347,7 +353,8 @@ export class MessageRouter {
   #onWatchAck(peer: PeerId, session: PeerSession, sub: number, refused: string): void {
     const watch = session.watches.get(sub);
     if (watch === undefined) return;
-    // After a refusal, only an acceptance is reported to the watcher, on this link and on the next.
+    // Once the peer has refused a watch, the local watcher is not told of further refusals, even on a new link. It is
+    // told only if the peer accepts.
     const isNews = !watch.refused || refused === '';
     if (watch.answered && !(watch.refused && isNews)) return;
     watch.answered = true;

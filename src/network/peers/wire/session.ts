@@ -28,15 +28,21 @@ export interface OutgoingPoke {
 
 /** A flush barrier that this node sent to the peer, and that has not completed yet. */
 export interface OutgoingBarrier {
-  /** Completes or fails the barrier. Only the first call counts. */
+  /**
+   * Completes or fails this flush barrier: the wait for the peer to process all earlier messages. Only the first call
+   * counts.
+   */
   finish(error?: HearsayError): void;
-  /** Whether the peer has acknowledged. The barrier completes once earlier local events are processed, too. */
+  /**
+   * Whether the peer has confirmed that it processed all messages before this flush barrier. The barrier completes once
+   * this node has processed its own queued events, too.
+   */
   answered: boolean;
 }
 
 /**
- * This node's open watches, pokes and barriers with one peer, in both directions. The session exists while there is a
- * link or an open request.
+ * This node's open watches, pokes and flush barriers with one peer, in both directions. The session exists while there
+ * is a link or an open request.
  */
 export class PeerSession {
   up = false;
@@ -61,17 +67,32 @@ export class PeerSession {
    * The number of address records received on the current link, which is limited because each costs a signature check.
    */
   records = 0;
-  /** Find requests sent on this link. Each allows the peer one more address record. */
+  /**
+   * How many address records this node has requested on this link, with Find messages. Each request raises by one the
+   * number of records that the peer may send.
+   */
   finds = 0;
-  /** The number of the peer's latest barrier, until it is acknowledged. */
+  /**
+   * The number of the peer's latest Barrier message, which asks this node to confirm all earlier messages. `undefined`
+   * once it is acknowledged.
+   */
   asked: number | undefined;
-  /** Whether the local events before the peer's barrier are being processed. */
+  /**
+   * Whether this node is processing the events that were queued before the peer's Barrier message, in order to
+   * acknowledge it.
+   */
   isDraining = false;
-  /** Whether the local events before the barrier `asked` are processed. Only watches may still be unanswered. */
+  /**
+   * Whether this node has processed the events queued before the peer's latest Barrier message. The acknowledgement
+   * then waits only for the answers to this node's watches.
+   */
   isDrained = false;
   #last: number;
 
-  /** @param last the number before the first one. Tests use it to start near the wrap-around */
+  /**
+   * Creates a session without open requests.
+   * @param last requests are numbered from `last + 1`. Tests use it to start near the wrap-around at 2^32
+   */
   constructor(last = 0) {
     this.#last = last;
   }
@@ -85,7 +106,7 @@ export class PeerSession {
 
   /**
    * Whether nothing is open in either direction. The peer's refused watches count as open, since one may arrive before
-   * `up` is set and must not be forgotten.
+   * the link is marked as up, and must not be forgotten.
    */
   get isIdle(): boolean {
     const isAsking = this.watches.size + this.pokes.size + this.barriers.size > 0;
