@@ -16,7 +16,10 @@ export class ClosingWaits {
   readonly #timeoutMs: number;
   readonly #nudge: (peer: PeerId) => void;
 
-  /** @param nudge sends a peer a barrier message, which makes it acknowledge at once what it has received */
+  /**
+   * Sets up the waits, each of which lasts `timeoutMs` at most.
+   * @param nudge asks a peer to acknowledge at once what it has received
+   */
   constructor(host: Host, clock: Clock, timeoutMs: number, nudge: (peer: PeerId) => void) {
     this.#host = host;
     this.#clock = clock;

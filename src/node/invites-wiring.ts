@@ -6,7 +6,10 @@ import type { PalsPort } from '../pals/pals-port.ts';
 import type { Peers } from '../network/peers/peers.ts';
 import type { Identity } from '../transport/identity.ts';
 
-/** @param name returns the user's current name */
+/**
+ * Creates the part of a node that issues and redeems invites to become pals.
+ * @param name returns the user's current name
+ */
 export function createInvites(
   pals: PalsPort,
   peers: Peers,

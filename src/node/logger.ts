@@ -43,8 +43,8 @@ const NODE_LEVELS: Partial<Record<NodeEvent['type'], Level>> = {
 const ERRORS: ReadonlySet<string> = new Set(['failed', 'store-failed', 'stopped']);
 
 /**
- * The token bucket for log lines with the same text (our choice: more than anybody reads). Peers can cause such lines
- * without end.
+ * The size of the token bucket that rate-limits log lines with the same text, since peers can cause such lines without
+ * end (our choice: more lines than anybody reads).
  */
 const BURST_LINES = 200;
 const LINES_PER_SECOND = 5;
@@ -99,7 +99,8 @@ function bounded(logger: Logger, clock: Clock): Logger {
 function ofError(error: Error | undefined): LogFields {
   if (!(error instanceof HearsayError)) return {};
   const { code, field, rule, value } = error;
-  // The value of a failed handshake is safe to log, because it is a reason from a fixed list.
+  // An error's `value` may quote app data, so it is not logged. A failed handshake is the exception, because its
+  // `value` is a reason from a fixed list.
   return {
     code,
     field,

@@ -10,7 +10,10 @@ export interface NodeReach extends Reach {
   readonly uncovered?: readonly string[];
 }
 
-/** @param ofGroups the text about offline delivery in the open groups */
+/**
+ * Adds to a node's reachability what its friends receive while it is offline.
+ * @param ofGroups the text about offline delivery in the open groups
+ */
 export function withOffline(reach: Reach, ofGroups: string | undefined, apps: readonly string[]): NodeReach {
   if (apps.length === 0) return ofGroups === undefined ? reach : { ...reach, offline: ofGroups };
   const uncovered = apps.toSorted();

@@ -50,7 +50,10 @@ export interface NodeOptions {
    * linked already ignores it.
    */
   readonly link?: string;
-  /** With `link`: receives the six digits that the other device also shows while it asks its user to confirm. */
+  /**
+   * Used with the option `link`: receives six digits to show to the user. The existing device shows the same digits
+   * when it asks its user to confirm the new one.
+   */
   readonly showCode?: (code: string) => void;
   /**
    * Where to listen: `ws://127.0.0.1:7700` or, as everywhere, a multiaddr. Port 0 picks a free port. `false`: nowhere.
@@ -143,7 +146,7 @@ export interface NodeOptions {
   readonly logger?: Logger;
 }
 
-/** See {@link NodeOptions.overlay}. */
+/** The HyParView settings of a node's topics and groups, for {@link NodeOptions.overlay}. */
 export interface OverlayOptions {
   /**
    * The size of the active view: neighbours in each overlay, 2 to 16.
@@ -376,7 +379,10 @@ function expectUser({ name, link, showCode }: NodeOptions): void {
   expect(showCode === undefined || typeof showCode === 'function', 'showCode', 'to be a function', showCode);
 }
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Checks that a value is a valid display name.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 export function expectPersonName(name: unknown): void {
   expect(isPersonName(name), 'name', 'to be 1 to 64 bytes, without control characters', name);
 }

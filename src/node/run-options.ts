@@ -11,7 +11,7 @@ export interface RunOptions {
   readonly in?: Pick<Group, 'name' | 'leave' | 'people'>;
 }
 
-/** The additional members of an app that runs in a group. All apps of that group share both values. */
+/** The additional properties of an app that runs in a group. Their values are the same for all apps of that group. */
 export interface InGroup {
   /**
    * `false` while this device knows of messages that it is missing, so the app's state may differ from that of other

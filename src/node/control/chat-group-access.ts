@@ -29,7 +29,9 @@ export interface ChatGroup {
   readonly me: string;
   /** `again`: the group existed. `new`: it was just created. `invited`: it was joined by an invite. */
   readonly entered: 'again' | 'new' | 'invited';
-  /** First the latest messages, then the people, then everything new. It fails when the node ends. */
+  /**
+   * Emits the group's latest messages, then the list of its members, then each update. It fails when the node closes.
+   */
   readonly news$: Observable<ChatUpdate>;
   send(text: string): Promise<unknown>;
   invite(options: ChatInvite): Promise<string>;
@@ -44,8 +46,8 @@ export interface ChatGroup {
   has(attachment: Attachment): Promise<boolean>;
   /**
    * Emits the names of the members who have not confirmed the user's latest message, among those who are online now or
-   * were online after it was sent. Only presence since the subscription began is considered. Present only if the node
-   * ends with the command, and empty in groups without receipts.
+   * were online after it was sent. Only presence since the subscription began is considered. The stream exists only if
+   * the node runs in the chat command's own process, and so ends with it. The list is empty in groups without receipts.
    */
   readonly lacking$?: Observable<readonly string[]>;
 }
@@ -72,7 +74,9 @@ export type ChatChange =
 /** The members of a group. A running node of an earlier release sends only `people`, without their roles. */
 export interface ChatPeople {
   readonly people: readonly Person[];
-  /** The group's inviters and proposals. Absent in a group without roles. */
+  /**
+   * The group's setting of who may invite, and the pending proposals for a new owner. Absent in a group without roles.
+   */
   readonly roles?: ShownRoles;
 }
 
@@ -85,6 +89,7 @@ export type ChatUpdate =
   | ({ readonly type: 'message' | 'changed' | 'taken-back' } & Message);
 
 /**
+ * Opens, creates or joins a group for `hearsay chat`.
  * @param place the name of a group, or an invite to one
  * @param as the user's own name for the group of a friend
  * @throws HearsayError as `node.group` and `node.accept` do
@@ -111,7 +116,10 @@ export async function enter(node: HearsayNode, place: string, as?: string): Prom
   };
 }
 
-/** @returns the names of the offline members if they prevented the change; empty on success */
+/**
+ * Applies a change that the user asked for in the chat: leaving, muting, removing a member, or changing a role.
+ * @returns the names of the offline members if they prevented the change; empty on success
+ */
 export async function changeGroup(group: Group, change: ChatChange): Promise<readonly string[]> {
   if (change.type === 'leave') await leaveGroup(group, true, change.successor);
   else if (change.type === 'mute' || change.type === 'unmute')

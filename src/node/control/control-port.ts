@@ -8,7 +8,10 @@ import type { RemotePort } from './remote-config.ts';
 
 /** The name of the agent that knows the address of the node's web page. */
 export const PAGE = 'page';
-/** The name of the agent that holds the settings of `hearsay up` itself: `period`, `update` and `connect`. */
+/**
+ * The name of the agent that holds the settings of the command `hearsay up` that can change while it runs: `period`,
+ * `update` and `connect`.
+ */
 export const UP = 'hearsay/up';
 
 /** The address of a node's web page. */
@@ -38,7 +41,10 @@ export interface ControlPort {
   readonly groups: () => ReadonlyMap<string, SavedGroup>;
   /** The address of the node's web page, if it serves one. */
   readonly page: () => PageAddress | undefined;
-  /** For each pal, the node's next step towards a link, or a better link. */
+  /**
+   * For each pal, the state of its link, and the node's next attempt to connect or to replace a relayed link by a
+   * direct one.
+   */
   readonly outlook: () => readonly PalOutlook[];
   /** How much this node stores as a keeper for friends' groups; `undefined` if it is no keeper. */
   readonly kept: () => KeeperUsage | undefined;

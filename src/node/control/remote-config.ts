@@ -17,6 +17,7 @@ export interface RemotePort {
 }
 
 /**
+ * Reads or changes the gossip config of an agent on another node.
  * @param change the fields to change; `undefined` only reads the config
  * @returns the config, after the change
  * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if this node is no admin or the agent is not

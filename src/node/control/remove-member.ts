@@ -1,9 +1,15 @@
-/** Removes a member for the page and the chat, which warn first if offline members' messages may be lost. */
+/**
+ * Removes a group member on behalf of the web page and `hearsay chat`. Both warn the user first if messages of offline
+ * members may be lost.
+ */
 import { HearsayError } from '../../base/errors.ts';
 import type { Group } from '../../groups/group.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** @returns the names of the offline members if they prevented the removal; empty on success */
+/**
+ * Removes a person from a group. Unless `now` is set, members who are offline prevent the removal.
+ * @returns the names of the offline members if they prevented the removal; empty on success
+ */
 export function removeMember(
   group: Pick<Group, 'remove'>,
   person: PeerId,
@@ -14,8 +20,8 @@ export function removeMember(
 }
 
 /**
- * @returns the names of the offline members if `call`, a change of membership, failed because they are offline; empty
- *   on success
+ * Waits for a change of a group's membership, and turns a failure due to offline members into a result.
+ * @returns the names of the offline members that prevented the change; empty on success
  */
 export async function orAway(call: Promise<void>): Promise<readonly string[]> {
   try {

@@ -78,7 +78,10 @@ export class RequestHandler {
   readonly #search: NearbySession;
   readonly #linking: DeviceLinkPrompts;
 
-  /** @param startedMs the node's start time, from `performance.now()` */
+  /**
+   * Creates the handler for one node's control socket.
+   * @param startedMs the node's start time, from `performance.now()`
+   */
   constructor(port: ControlPort, startedMs: number) {
     this.#port = port;
     this.#node = port.node;
@@ -113,7 +116,10 @@ export class RequestHandler {
     }
   }
 
-  /** @throws HearsayError from this node, or from another one whose config was asked for */
+  /**
+   * Executes one request from the control socket, and returns its result.
+   * @throws HearsayError from this node, or from another one whose config was asked for
+   */
   async #handle(request: ControlRequest): Promise<unknown> {
     const { pals } = this.#node;
     switch (request.do) {

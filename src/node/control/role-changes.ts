@@ -1,4 +1,7 @@
-/** Changes roles for the page and the chat, and says in everyday words why a change was refused. */
+/**
+ * Changes roles in a group on behalf of the web page and `hearsay chat`, and says in everyday words why a change was
+ * refused.
+ */
 import { HearsayError } from '../../base/errors.ts';
 import { shownGroupOf } from '../../groups/api/group-internals.ts';
 import type { Group, Inviters } from '../../groups/group.ts';
@@ -31,18 +34,27 @@ const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['nobody', 'That person is no longer in the group.'],
 ]);
 
-/** @returns `undefined` for a group without roles */
+/**
+ * Returns who may invite to a group, and the pending proposals for a new owner.
+ * @returns `undefined` for a group without roles
+ */
 export function rolesOf(group: Group): ShownRoles | undefined {
   const { inviters, proposals } = group;
   return shownGroupOf(group).protocol.roles && { inviters, proposals };
 }
 
-/** @returns the names of the offline members if they prevented the change; empty on success */
+/**
+ * Applies a change of a group's roles, and words a refusal for the user.
+ * @returns the names of the offline members if they prevented the change; empty on success
+ */
 export function changeRole(group: Group, change: RoleChange): Promise<readonly string[]> {
   return inEverydayWords(orAway(perform(group, change)));
 }
 
-/** @param successor the next owner, if the owner leaves and names one */
+/**
+ * Leaves a group, and words a refusal for the user.
+ * @param successor the next owner, if the owner leaves and names one
+ */
 export function leaveGroup(group: Group, everywhere: boolean, successor: string | null | undefined): Promise<void> {
   return inEverydayWords(
     group.leave({ everywhere, successor: typeof successor === 'string' ? peerId(successor) : successor }),

@@ -24,7 +24,10 @@ const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'))
 const MAX_CONNECTIONS = 16;
 /** How long a client may take to send its request (our choice: client and node are on one machine). */
 const REQUEST_TIMEOUT_MS = 5_000;
-/** Backpressure: beyond this many unread bytes, replies are queued (our choice: the same as for a page). */
+/**
+ * Backpressure: once a client has left this many bytes unread, further replies are queued (our choice: the same bound
+ * as in the web page's server).
+ */
 const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
 /** The most queued replies for one client (our choice: as many as a reader of a topic may leave unread). */
 const MAX_WAITING = 1_000;

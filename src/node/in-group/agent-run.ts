@@ -1,7 +1,7 @@
 /**
- * One run of a wrapped agent in a group. The group encrypts, stores and replicates the agent's messages. This class
- * adds exactly-once processing: a transactional outbox for the agent's messages, and a record of those that it has
- * handled. Both change in the commit of the agent's own changes.
+ * Runs an agent from `withGossip` in a group, from one start until it stops. The group encrypts, stores and replicates
+ * the agent's messages. This class adds exactly-once processing: a transactional outbox for the agent's messages, and a
+ * record of the messages that it has handled. Both are committed together with the agent's own changes.
  */
 import { refuse, save } from '../../base/agent.ts';
 import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../base/agent.ts';
@@ -34,8 +34,8 @@ import type { AppMessage } from './app-message-codec.ts';
 import { TransactionalOutbox } from './outbox.ts';
 
 /**
- * The key of the saved count of revoked messages. The count salts the ids in the seen-set, so that the data of a
- * revoked message can be published again.
+ * The key under which the agent saves how many messages were revoked, as after their author's removal. That count salts
+ * the ids in the seen-set, so that the data of a revoked message can be published again.
  */
 const REVOCATIONS = '/~/group/revocations';
 
@@ -51,8 +51,9 @@ export class AgentRun implements GroupRun {
   /** The sequence number of the last message that the agent has published since it started (its session). */
   #number = 0;
   /**
-   * How many revocations wait in the agent's queue. Their messages are still recorded as handled, but may need delivery
-   * again after the revocation, so while this is above 0 handled messages are queued too.
+   * How many notices that a message was revoked wait in the agent's queue. Such a message is still recorded as handled,
+   * but may have to be delivered again after the notice. So while this is above 0, messages are queued for delivery
+   * even if they are recorded as handled.
    */
   #revoking = 0;
   readonly #handled: HandledMessages;
@@ -110,8 +111,8 @@ export class AgentRun implements GroupRun {
   }
 
   /**
-   * Returns a task that reconciles the handled messages with the group's log. It runs as an event of the agent, so that
-   * no handler is halfway through a message.
+   * Returns a task that reconciles the record of handled messages with the group's log. The task runs as an event of
+   * the agent, so that no handler is halfway through a message.
    */
   reset(): readonly Task[] {
     return [() => void this.#channel.queue(this.#reconcile())];
@@ -185,7 +186,7 @@ export class AgentRun implements GroupRun {
   }
 
   /**
-   * Forwards the inner agent's effects to the host.
+   * Passes the effects that the app's agent returned on to the agent host.
    * @param own the effects that this class adds, which apply even if the handler refuses
    */
   #forward(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
@@ -209,7 +210,10 @@ export class AgentRun implements GroupRun {
     return published.length === 0 ? plain : [...plain, ...this.#publish(published, bowl, own)];
   }
 
-  /** Adds messages to the outbox. As among friends, data already seen are skipped, unless their mark has `repeat`. */
+  /**
+   * Adds the agent's messages to the outbox. As in gossip outside groups, data that were seen before are skipped,
+   * unless their mark has the option `repeat`.
+   */
   #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
     const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
     const seen = new Set(own.flatMap((effect) => (effect.type === 'remember' ? effect.id : [])));
@@ -248,9 +252,10 @@ export class AgentRun implements GroupRun {
 }
 
 /**
- * Builds a lookup from the name of a handled message (person, session and number) to the message. The authoring device
- * may belong to another person by now: then the message is revoked under its previous name, and delivered under its new
- * one. If several devices claim the name, the lookup finds none.
+ * Builds a lookup from a handled message's identifier (person, session and number) to the message in the group's log.
+ * The author's device may have been linked to another person since the message was handled. The message is then revoked
+ * under its previous identifier, and delivered under the new one. If messages of several devices fit an identifier, the
+ * lookup finds none.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();

@@ -26,16 +26,26 @@ export interface LoggedMessage extends AppMessage {
 /** Work that must run inside an event of the agent. */
 export type Task = (bowl: Bowl) => Effects;
 
-/** The wire on which the agent gets a {@link Task}. */
+/**
+ * The wire on which the agent receives each {@link Task}: a function that must run inside one of the agent's events.
+ */
 export const TASK_WIRE = '/~/group/task';
 
-/** A run of an app in a group. It turns changes of the group's log into tasks for the agent. */
+/**
+ * An app that is running in a group, from one start until it stops. It turns changes of the group's log into tasks:
+ * functions that run as events of the app's agent.
+ */
 export interface GroupRun extends WrappedRun {
-  /** True while a shared method is on the stack. */
+  /** True while one of the replicated object's methods is executing. */
   readonly isInside: boolean;
-  /** Returns the tasks that deliver new entries of the group's log to the app. */
+  /**
+   * Returns the functions that deliver new entries of the group's log to the app, each to run as an event of its agent.
+   */
   added(entries: readonly Entry[]): readonly Task[];
-  /** Returns the tasks that bring the app up to date after entries were revoked, or the group's log was replaced. */
+  /**
+   * Returns the functions that bring the app up to date after entries were revoked, or the group's log was replaced.
+   * Each is to run as an event of the app's agent.
+   */
   reset(revoked: readonly Entry[]): readonly Task[];
   /** Resolves once the group has accepted or refused all messages that the agent has committed. */
   flush(): Promise<void>;
@@ -102,7 +112,10 @@ export class AppChannel {
     return this.log.get(entry.author, entry.number) !== undefined && this.voids?.hides(entry) !== true;
   }
 
-  /** @returns `undefined` if the entry is void, or belongs to another app */
+  /**
+   * Decodes an entry of the group's log as a message of this app.
+   * @returns `undefined` if the entry is void, or belongs to another app
+   */
   read(entry: Entry): LoggedMessage | undefined {
     return this.voids?.hides(entry) === true ? undefined : this.readRevoked(entry);
   }
@@ -184,7 +197,10 @@ export class AppChannel {
   }
 }
 
-/** @param field a feature that only apps among friends have */
+/**
+ * Creates the error for using a gossip feature that apps in a group do not have.
+ * @param field the name of the feature
+ */
 export function notInGroups(field: string, why: string): HearsayError {
   return new HearsayError('HEARSAY_NOT_SUPPORTED', {
     field,

@@ -1,7 +1,8 @@
 /**
  * Encodes an app's message as an entry of its group's log (docs/protocol/apps.md). The entry's data are
- * `[mark, count, data]`, and it claims to edit the message `~<session>/<number>/<app>`. No message has that id, so
- * release 9ff840f stores and forwards the entry, and shows nothing.
+ * `[mark, count, data]`. So that release 9ff840f does not show it as a chat message, the entry is formally an edit of
+ * the message `~<session>/<number>/<app>`, which never exists. That release stores and forwards such an edit, and shows
+ * nothing.
  */
 import { HearsayError } from '../../base/errors.ts';
 import { APP_ENTRY } from '../../groups/messages/app-log.ts';
@@ -56,7 +57,10 @@ export function entryContentOf(app: string, { session, number, mark, data, count
   return { data: body, changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
 }
 
-/** @returns `undefined` for an entry of another app, or a malformed one */
+/**
+ * Decodes an entry of a group's log as a message of the app named `app`.
+ * @returns `undefined` for an entry of another app, or a malformed one
+ */
 export function messageIn(app: string, { data: body, changes }: MessageFields): AppMessage | undefined {
   const id = ID.exec(changes?.id ?? '');
   if (id?.[3] !== app || !Array.isArray(body)) return undefined;

@@ -1,7 +1,8 @@
 /**
- * Maps a device to the person whose messages it writes. A new device joins its owner's person once it signs its
- * agreement, but its messages can arrive before that statement. An app would then get them twice, so here the owner's
- * grant is enough. That gives the owner no new power: a device with only such grants agrees automatically. Sans-I/O.
+ * Maps each device of a group to the person whose messages it writes. By the membership rules, a new device belongs to
+ * a person once that person has admitted it and the device has signed its agreement. Its messages can arrive before the
+ * agreement, and an app would then get them twice, once under each author. So here the person's grant is enough. That
+ * gives the person no new power, because a device with only such grants agrees automatically. Sans-I/O.
  */
 import { claimantOf, isUnanswered } from '../../groups/membership/grants.ts';
 import type { Grant } from '../../groups/membership/grants.ts';
@@ -9,8 +10,8 @@ import type { MembershipLog } from '../../groups/membership/membership-log.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 /**
- * A cache, keyed by a group's list of grants. It maps each new device that has not yet signed its agreement to join a
- * person to the id of that person.
+ * A cache, keyed by a group's list of grants. It covers the new devices that a person has admitted as their own, but
+ * that have not signed their agreement yet, and maps each to that person's id.
  */
 const found = new WeakMap<readonly Grant[], ReadonlyMap<PeerId, PeerId>>();
 

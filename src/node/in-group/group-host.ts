@@ -14,10 +14,16 @@ import type { GroupRun, Receipt, Task } from './app-channel.ts';
 import { ObjectRun } from './object-run.ts';
 import { unloggedRun } from './object-without-replay.ts';
 
-/** The most tasks in the agent's queue at once, so that pokes are not starved (our choice: the events of one turn). */
+/**
+ * The most tasks, such as deliveries of group messages, in the agent's event queue at once, so that pokes are not
+ * starved (our choice: as many events as one turn handles).
+ */
 const MAX_QUEUED_TASKS = 256;
 
-/** Wraps the data of a poke in the agent's queue, so that the handler can attach the promise of its write. */
+/**
+ * Wraps the data of a poke while it is in the agent's queue. The handler attaches a promise to it, which resolves once
+ * the message that it published is on disk.
+ */
 export class Poke implements Receipt {
   readonly data: unknown;
   stored?: Promise<void>;
@@ -31,19 +37,28 @@ export class GroupHost {
   readonly #host: Pick<Host, 'after' | 'deliver'>;
   readonly #channel: AppChannel;
   run: GroupRun | undefined;
-  /** The pending tasks: at most one for each entry of the group's log, and one for each message in the outbox. */
+  /**
+   * The tasks that wait to run as events of the agent: at most one for each entry of the group's log, and one for each
+   * message in the outbox.
+   */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
   #isPumping = false;
   /** The person of each authoring device at the last check, to detect when one changes. */
   #people = new Map<PeerId, PeerId>();
 
-  /** @param agent the name under which the agent of `app` runs */
+  /**
+   * Creates the host of one app in one group.
+   * @param agent the name under which the agent of `app` runs
+   */
   constructor(host: Pick<Host, 'after' | 'deliver'>, group: GroupHandle, our: PeerId, app: string, agent: string) {
     this.#host = host;
     this.#channel = new AppChannel(app, agent, group, our, (tasks) => this.#queue(tasks));
   }
 
-  /** Wraps the agent for the host. The result has no rumors, and nothing of it is open to peers. */
+  /**
+   * Adapts an agent from `withGossip` so that the agent host can run it in the group. The resulting agent floods no
+   * rumors, and peers can neither poke nor watch it.
+   */
   around(agent: Agent): Agent {
     const channel = this.#channel;
     const group = { me: () => channel.me };
@@ -93,7 +108,8 @@ export class GroupHost {
 
   /** Resolves once the agent has handled all messages that the group has now. */
   async caughtUp(): Promise<void> {
-    // Wait twice, because an agent's first task only queues the tasks that deliver the stored messages.
+    // Wait for the agent's queue twice, because its first event after a start only queues the deliveries of the stored
+    // messages.
     await this.#queue([() => undefined]);
     await this.#queue([() => undefined]);
   }
@@ -116,12 +132,16 @@ export class GroupHost {
           : unloggedRun(target, code, channel, bowl);
     this.run = run;
     this.#hasOtherPeople();
-    // An agent catches up with the group's log in a task. A logged object replays that log in its first event instead.
+    // An agent catches up with the group's log in a separate, queued event. A logged object needs none, because it
+    // replays that log in its first event.
     if (run instanceof AgentRun) void this.#queue(run.reset());
     return run;
   }
 
-  /** Whether an author, or this device, belongs to another person than when this method last ran. */
+  /**
+   * Whether an authoring device, or this device, has been linked to a different person since the last call of this
+   * method.
+   */
   #hasOtherPeople(): boolean {
     const [channel, before] = [this.#channel, this.#people];
     this.#people = new Map([channel.our, ...channel.log.lines.keys()].map((one) => [one, channel.personOf(one)]));
@@ -129,8 +149,8 @@ export class GroupHost {
   }
 
   /**
-   * Resolves once the events of these tasks are committed, or the app has stopped or restarted. Tasks that are queued
-   * later do not delay the promise.
+   * Queues functions (tasks) to run as events of the agent. Resolves once those events are committed, or the app has
+   * stopped or restarted. Tasks that are queued later do not delay the promise.
    */
   #queue(tasks: readonly Task[]): Promise<void> {
     const { run } = this;
@@ -146,7 +166,8 @@ export class GroupHost {
     this.#isPumping = true;
     while (this.#tasks.length > 0) {
       for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
-        // The agent's event queue survives a restart of the agent, so skip the tasks that were queued before one.
+        // The agent's event queue survives a restart of the agent, so a task does nothing if the agent has restarted
+        // since it was queued.
         const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
         this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
       }

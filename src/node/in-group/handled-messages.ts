@@ -23,7 +23,10 @@ export class HandledMessages {
   readonly #saved: Bowl['saved'];
   readonly #me: () => PeerId;
 
-  /** @param saved the agent's saved values, as a live view for one run */
+  /**
+   * Opens the record of handled messages in an agent's saved values.
+   * @param saved a live view of those values, valid until the agent stops
+   */
   constructor(saved: Bowl['saved'], me: () => PeerId) {
     this.#saved = saved;
     this.#me = me;
@@ -33,7 +36,10 @@ export class HandledMessages {
     return has(this.#at(this.#keyOf(name)), name.number);
   }
 
-  /** @param names one or more messages, all of one person and session */
+  /**
+   * Returns the effect that records messages as handled.
+   * @param names one or more messages, all of one person and session
+   */
   add(names: readonly MessageName[]): Effect {
     const key = this.#keyOf(names[0]!);
     return save(
@@ -66,8 +72,9 @@ export class HandledMessages {
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
     const key = `${HANDLED}${by}/${session}`;
-    // Keep using a saved value under the person id, if there is one: this device may have handled another device's
-    // messages before the two devices were linked as one person.
+    // The user's own messages are normally recorded under `me` instead of the person id. But a record under the person
+    // id stays in use if it exists: this device may have handled another device's messages before the two were linked
+    // as one person.
     return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

@@ -8,7 +8,10 @@ export function has(ranges: Ranges = [], number: number): boolean {
   return at >= 0 && (at % 2 === 1 || ranges[at] === number);
 }
 
-/** @param number must not be in the set yet */
+/**
+ * Returns the set with one more integer, and merges the ranges that it joins.
+ * @param number must not be in the set yet
+ */
 export function adding(ranges: Ranges = [], number: number): Ranges {
   const found = ranges.findIndex((end) => end > number);
   const at = found === -1 ? ranges.length : found;

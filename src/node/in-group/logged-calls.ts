@@ -1,6 +1,7 @@
 /**
- * The calls of a wrapped object in a group. The group's log is their only copy, so the object is a function of that
- * log. A snapshot is among the agent's saved values, and names the part of the log that it covers.
+ * Reads the method calls of a logged object from its group's log. That log is the only copy of the calls, so the
+ * object's state is a function of it. A snapshot of the object is among the agent's saved values, and names the part of
+ * the log that it covers.
  */
 import { save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
@@ -39,7 +40,7 @@ interface Tail {
   readonly device: PeerId;
   readonly person: PeerId;
   readonly from: number;
-  /** The number of the entry before index `from`. */
+  /** The sequence number of the device's last entry before the index `from`, where this list of its entries begins. */
   readonly before: number;
   readonly entries: readonly Entry[];
   /** The call in each entry; `undefined` if the entry is void or belongs to another app. */
@@ -50,15 +51,22 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppChannel;
   /**
-   * The group's log as it was last read. A snapshot must describe this reading, since the log may grow while a replay
-   * waits for a method. `undefined` while calls wait to be appended again, which a snapshot cannot describe.
+   * The extent of the group's log when its calls were last read. A snapshot must record this extent and not the current
+   * one, since the log may grow while a replay awaits a method. `undefined` while some calls wait to be appended to the
+   * log again, because a snapshot can only refer to entries of the log.
    */
   #reading:
     { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
-  /** The calls that the object has, by id: those of the last read from the group's log, and those applied since. */
+  /**
+   * The method calls that the replicated object already knows, by id: those last read from the group's log, and those
+   * applied since.
+   */
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 
-  /** @param saved the agent's saved values, as a live view for one run */
+  /**
+   * Gives access to an object's calls in the group's log, and to its snapshot.
+   * @param saved a live view of the agent's saved values, valid until the agent stops
+   */
   constructor(saved: Bowl['saved'], channel: AppChannel) {
     this.#saved = saved;
     this.#channel = channel;
@@ -122,7 +130,8 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     const { by, count, mark: method } = message;
     const name = nameOf(message);
     const id = `${name}/${by}`;
-    // `key` omits the user's own id, which changes when a group that the user had alone is merged into a friend's.
+    // The `key` of the user's own calls omits the person id, because that id changes when a group that the user had
+    // alone is merged into a friend's.
     return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
   }
 

@@ -1,4 +1,7 @@
-/** One run of a wrapped object in a group. One event applies a call locally and appends it to the group's log. */
+/**
+ * Runs a logged object in a group, from one start until it stops. A local method call is applied to the object and
+ * appended to the group's log in one event.
+ */
 import { refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Effects, MarkedData } from '../../base/agent.ts';
 import type { Entry } from '../../groups/messages/message-log.ts';
@@ -54,7 +57,8 @@ export class ObjectRun implements GroupRun {
     const payload = payloadOf(mark, this.#target.schemas.get(mark), given);
     const data = dataIn(payload);
     channel.expectWritable(data, payload.length);
-    // Replay first if needed, so that the method runs on the state that it will see at other members.
+    // If earlier calls were applied out of order, replay them in order first, so that the method runs on the state that
+    // it will see at other members.
     return andThen(replica.isOutOfOrder ? replica.replay(bowl) : [], (replayed) => {
       const [session, number, count] = [this.#session, (this.#number += 1), replica.clock + 1];
       const call = this.#calls.callOf({ session, number, mark, data, count, device: bowl.our, by: channel.me });
@@ -135,7 +139,10 @@ export class ObjectRun implements GroupRun {
     });
   }
 
-  /** Rolls back here rather than in `onFail`, so that the caller who gets the error never sees a half-applied call. */
+  /**
+   * Applies a local method call to the object, and rolls the object back if the method throws. The rollback happens
+   * here, and not later in `onFail`, so that the caller who gets the error never sees a half-applied call.
+   */
   #applyOwn(call: GroupCall, bowl: Bowl): MaybePromise {
     this.#pending = call;
     return attempt(
@@ -150,7 +157,10 @@ export class ObjectRun implements GroupRun {
     );
   }
 
-  /** Replays the calls if a snapshot is due or they were applied out of order, and adds the replay's effects. */
+  /**
+   * Rebuilds the object by replaying its method calls, if a snapshot is due or calls were applied out of order. Returns
+   * `effects` followed by those of the replay.
+   */
   #settle(effects: readonly Effect[], bowl: Bowl): Result {
     const replica = this.#replica;
     return replica.isReplayDue ? andThen(replica.replay(bowl), (replayed) => [...effects, ...replayed]) : effects;

@@ -28,7 +28,10 @@ export class TransactionalOutbox {
   #appending: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
-  /** @param saved the agent's saved values, as a live view for one run */
+  /**
+   * Restores the outbox from an agent's saved values.
+   * @param saved a live view of those values, valid until the agent stops
+   */
   constructor(saved: Bowl['saved'], channel: AppChannel) {
     this.#saved = saved;
     this.#channel = channel;
@@ -62,7 +65,10 @@ export class TransactionalOutbox {
     ];
   }
 
-  /** Releases the quota of the messages that a failed event had added. */
+  /**
+   * Handles a failed event of the agent: the messages that it added were not saved, so they no longer count against the
+   * group's storage quota.
+   */
   failed(): void {
     for (const key of this.#sizes.keys()) if (!this.#saved.has(key)) this.#uncount(key);
   }

@@ -64,7 +64,10 @@ function checkedGroup(name: string, agent: Agent, given: unknown): GroupHandle {
   return group as GroupHandle;
 }
 
-/** @param closed called once the app has stopped */
+/**
+ * Starts an app's agent in a group, and returns the app's public handle.
+ * @param closed called once the app has stopped
+ */
 async function start(
   port: InGroupPort,
   name: string,

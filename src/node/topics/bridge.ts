@@ -80,9 +80,14 @@ export interface BridgeEnd {
   readonly allMessages$: Observable<TopicMessage>;
   /** Emits when this side of the bridge has closed for good. */
   readonly ended$: Observable<unknown>;
-  /** The messages that this end has accepted, and that `allMessages$` has yet to emit. */
+  /**
+   * The messages that are still on their way through the topic on this side of the bridge, and that `allMessages$` has
+   * yet to emit.
+   */
   backlog?(): TopicBacklog | undefined;
-  /** Whether this end has already seen these bytes, so that they need not cross. */
+  /**
+   * Whether the topic on this side of the bridge has already seen these bytes, so that they need not be copied to it.
+   */
   knows?(bytes: Uint8Array): boolean;
   /** Publishes a message of the other end, unless it is known here. */
   publishCopy(message: TopicMessage): Promise<Published>;
@@ -92,8 +97,8 @@ export interface BridgeEnd {
 type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
 
 /**
- * The maximum number of messages that wait out a direction's `waitMs` in one bridge (our choice: 64 MB with the longest
- * messages).
+ * The most messages that one bridge holds back at a time, to give another bridge the chance to copy them first (our
+ * choice: 64 MB with the longest messages).
  */
 const MAX_WAITING = 1_000;
 
@@ -106,7 +111,7 @@ export class TopicBridge implements Bridge {
   readonly #subscription = new Subscription();
   readonly #closing = new ReplaySubject<void>(1);
   readonly #sources: readonly BridgeEnd[];
-  /** The messages that have yet to cross, by source. Set when the bridge begins to close. */
+  /** The messages that the bridge must still copy before it closes, by source topic. Set when it begins to close. */
   #backlogs: ReadonlyMap<BridgeEnd, TopicBacklog | undefined> | undefined;
   #closed: Promise<void> | undefined;
 
@@ -202,7 +207,8 @@ export const bridge: BridgeMaker = Object.assign(
       other: Topic,
       options: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
     ): Bridge => {
-      // Refuse a `filter` outside `there` and `back`: it would be ignored, and every message would cross.
+      // Refuse a `filter` that is not inside the options of a direction, `there` or `back`: it would be ignored, and
+      // the bridge would copy every message.
       expectOptions(options, ['there', 'back']);
       const { there = {}, back = {} } = options;
       return new TopicBridge([directionOf(one, other, there), directionOf(other, one, back)]);
@@ -218,7 +224,7 @@ function directionOf(from: Topic, to: Topic, options: BridgeOptions): Direction 
 }
 
 /**
- * Rejects unknown options, so that a misspelt or misplaced `filter` does not let everything cross.
+ * Rejects unknown options, so that a misspelt or misplaced `filter` does not make a bridge copy every message.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function expectOptions(options: object, known: readonly string[]): void {
@@ -230,7 +236,10 @@ export function expectOptions(options: object, known: readonly string[]): void {
   }
 }
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join` */
+/**
+ * Checks that a topic can be one side of a bridge, and returns its internal handle.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join`
+ */
 export function endOf(field: string, topic: Topic): TopicHandle {
   if (topic instanceof TopicHandle) return topic;
   throw notBridgeable(field, topic);

@@ -1,7 +1,7 @@
 /**
  * The format of topic messages: bytes, with a nonce if the same bytes can be sent again. Each form has a mark, `bytes`
- * or `bytes-again`, and all members read both. Unlike the nonce of a `repeat` mark, this one is part of the data, so a
- * bridge copies it and other bridges can deduplicate the message.
+ * or `bytes-again`, and all members read both. The nonce is part of the data, unlike the one that a mark's option
+ * `repeat` adds. So a bridge between two topics copies it, and other bridges can deduplicate the message.
  */
 import type { Effect } from '../../base/agent.ts';
 import { primitives } from '../../base/crypto/index.ts';

@@ -9,11 +9,14 @@ import type { JoinOptions } from './topic-types.ts';
 /** The options with their defaults, and all addresses as URLs. */
 export type CheckedJoin = Required<JoinOptions>;
 
-/** The bytes that a payload adds to a message, rounded up from 21: CBOR heads and a nonce. */
+/** The bytes that encoding adds to a topic's message: 21 for CBOR heads and a nonce, rounded up. */
 const OVERHEAD_BYTES = 32;
 const KNOWN: readonly string[] = ['name', 'bootstrap', 'hops', 'maxMessageBytes', 'repeat'];
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
+/**
+ * Validates the options of `node.join`, and fills in defaults.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
+ */
 export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLimits): Promise<CheckedJoin> {
   expect(typeof given === 'object' && given !== null, 'options', 'to be an object with a `name`', given);
   const most = Math.max(0, maxPayloadBytes - OVERHEAD_BYTES);

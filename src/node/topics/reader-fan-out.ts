@@ -22,7 +22,10 @@ export class ReaderFanOut {
     return this.#messages.subscribe(subscriber);
   });
 
-  /** @param missed called with the number of held messages that were evicted by newer ones */
+  /**
+   * Creates a fan-out without readers.
+   * @param missed called with the number of messages that were held for the next reader, and evicted by newer ones
+   */
   constructor(limits: UnreadLimits, missed: (count: number) => void) {
     this.#held = new UnreadQueue(limits, ({ bytes }) => bytes.length);
     this.#missed = missed;

@@ -30,7 +30,8 @@ export interface TopicsPort {
    */
   settled(name: string): Promise<void>;
   /**
-   * Like `settled`, and then waits until the connected neighbours have acknowledged the agent's messages.
+   * Waits until the agent of that name has handled its queue and sent its messages, and then until the connected
+   * neighbours have acknowledged them.
    * @returns for each neighbour, the messages still unacknowledged after `limits.closeTimeoutMs`
    */
   flush(name: string): Promise<ReadonlyMap<PeerId, number>>;
@@ -49,18 +50,27 @@ export interface TopicsPort {
    * @returns a function that releases them
    */
   contact(addresses: readonly string[]): () => void;
-  /** The reason why the link to a peer ended, if that link is the last one of this node to have ended. */
+  /**
+   * The reason why the link to a peer ended. The node remembers only its most recently ended link, so the result is
+   * `undefined` for any other peer.
+   */
   linkEnd(peer: PeerId): string | undefined;
 }
 
 /** The events that all handles of a topic emit. */
 export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
-/** The messages that a topic has accepted and not yet emitted, at the moment when a bridge begins to close. */
+/**
+ * The messages that are still on their way through a topic's agent when a bridge from that topic begins to close. The
+ * bridge copies them before it closes.
+ */
 export interface TopicBacklog {
-  /** Whether a message belongs to the backlog. False for one that this node sent after the backlog was taken. */
+  /**
+   * Whether a closing bridge must still copy this message. False for one that this node sent after the bridge began to
+   * close.
+   */
   has(message: TopicMessage): boolean;
-  /** Resolves once the whole backlog is emitted. */
+  /** Resolves once the topic has emitted all messages that the closing bridge must still copy. */
   readonly done: Promise<void>;
 }
 
@@ -74,7 +84,7 @@ export class SharedTopic {
   readonly #feeds = new Set<{ readonly source: SharedTopic }>();
   /** Messages that the agent is publishing, with the result once there is one. */
   readonly #publishing = new Map<RumorId, Publication | undefined>();
-  /** The pending pokes of the messages in `#publishing`. */
+  /** The pokes that ask the topic's agent to publish a message, and that it has not answered yet. */
   readonly #pokes = new Set<Promise<void>>();
   /** Why the overlay dropped each neighbour, kept until its subscription ends and `NeighborDown` reports the reason. */
   readonly #reasons = new Map<PeerId, string>();
@@ -84,12 +94,16 @@ export class SharedTopic {
   #closing: Promise<void> | undefined;
   #awaitingNeighbor: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
-  /** False once the topic is closing and its bridges have copied their last messages. */
+  /**
+   * False once the topic is closing, and the bridges that copy other topics' messages into it have delivered their last
+   * ones.
+   */
   #isPublishing = true;
   /** True once the topic is closing and its readers receive nothing new. */
   #isEnding = false;
 
   /**
+   * Starts the topic's agent.
    * @param after The closing of an earlier topic of this name. The agent starts once it has resolved.
    * @param onClose Called when the topic begins to close, with a promise that resolves once it has.
    */
@@ -140,19 +154,28 @@ export class SharedTopic {
     this.#holders.add(holder);
   }
 
-  /** Releasing the last holder closes the topic. Resolves once that is done. */
+  /**
+   * Ends one holder's use of the topic, such as a handle's. If it was the last holder, the topic closes, and the
+   * promise resolves once it has.
+   */
   release(holder: object): Promise<void> {
     if (!this.#holders.delete(holder) || this.#holders.size > 0) return Promise.resolve();
     return this.close();
   }
 
-  /** Like {@link release}, but waits for the neighbours' acknowledgements also if the topic stays open. */
+  /**
+   * Ends one holder's use of the topic, and closes the topic if it was the last. Unlike {@link release}, it waits for
+   * the neighbours to acknowledge this node's messages even if the topic stays open.
+   */
   async leave(holder: object): Promise<void> {
     this.#holders.delete(holder);
     await (this.#holders.size === 0 || this.isClosed ? this.close() : this.#flush());
   }
 
-  /** The messages that are accepted and not yet emitted; `undefined` if there are none. */
+  /**
+   * The messages that are still on their way through the topic's agent, for a bridge that must copy them before it
+   * closes. `undefined` if there are none.
+   */
   backlog(): TopicBacklog | undefined {
     if (this.#closing !== undefined) return { has: () => true, done: this.#closing };
     if (this.#publishing.size === 0) return undefined;
@@ -207,7 +230,9 @@ export class SharedTopic {
   }
 
   /**
-   * @param isCopy the message comes from a bridge, which may deliver its backlog while this topic or its node closes
+   * Publishes a message in the topic.
+   * @param isCopy the message comes from a bridge, which may still deliver its last messages while this topic or its
+   *   node closes
    */
   async publish(request: PublishRequest, isCopy: boolean): Promise<Published> {
     if (isCopy ? !this.#isPublishing : this.isClosed) return refused(request, 'left');
@@ -259,7 +284,10 @@ export class SharedTopic {
     this.#events.next({ type: 'NeighborDown', peer, reason });
   }
 
-  /** Waits until the topics that feed this one, also over several bridges, have emitted their backlog. */
+  /**
+   * Waits until the topics that are bridged into this one, directly or through other topics, have emitted their pending
+   * messages.
+   */
   async #catchUp(visited: Set<SharedTopic>): Promise<void> {
     visited.add(this);
     const waits = [...this.#feeds].map(async ({ source }) => {
@@ -282,7 +310,8 @@ export class SharedTopic {
     if (app !== undefined) {
       await this.#flush();
       this.#isEnding = true;
-      // Wait for the messages that the agent received before `#isEnding` was set to reach the inbox.
+      // Wait until the agent has emitted the messages that it received before the topic began to end, so that the
+      // unread ones can be saved for the next reader.
       await this.#port.settled(this.name);
       await this.#hold(this.#inbox.close());
       await app.close();

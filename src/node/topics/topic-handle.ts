@@ -30,7 +30,10 @@ export class TopicHandle implements Topic {
   readonly #disconnect: () => void;
   #leaving: Promise<void> | undefined;
 
-  /** @param disconnect Releases the links to this handle's bootstrap addresses. */
+  /**
+   * Creates one handle on a topic that several handles may share.
+   * @param disconnect Releases the links to this handle's bootstrap addresses.
+   */
   constructor(shared: SharedTopic, options: CheckedJoin, limits: NodeLimits, disconnect: () => void) {
     this.name = shared.name;
     this.maxMessageBytes = options.maxMessageBytes;
@@ -43,7 +46,8 @@ export class TopicHandle implements Topic {
       map(({ bytes }) => bytes),
       takeUntil(this.#ended),
     );
-    // `#left` ends the other streams, so `Left` is the last event.
+    // `Left` is always the last event, because the subject that emits it, `#left`, also ends the stream of neighbour
+    // events.
     this.events$ = merge(defer(() => this.#neighborEvents()).pipe(takeUntil(this.#left)), this.#lagged, this.#left);
     this.#ending = shared.events$.subscribe({ complete: () => void this.leave() });
   }
@@ -105,13 +109,17 @@ export class TopicHandle implements Topic {
     return this.#shared.messages$;
   }
 
-  /** For bridges: the messages that are accepted and not yet emitted. */
+  /**
+   * The messages that are still on their way through the topic's agent, for a bridge that must copy them before it
+   * closes.
+   */
   backlog(): TopicBacklog | undefined {
     return this.#shared.backlog();
   }
 
   /**
-   * For bridges: makes leaving wait for the backlog of `source`.
+   * Registers a bridge from `source` into this topic, so that leaving this topic first waits for the pending messages
+   * of `source`.
    * @returns a function that undoes this
    */
   feedFrom(source: TopicHandle): () => void {

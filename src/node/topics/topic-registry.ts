@@ -19,7 +19,10 @@ export class TopicRegistry {
     this.#port = port;
   }
 
-  /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_CLOSED`, and what `node.run` throws */
+  /**
+   * Implements `node.join`: returns a new handle, and opens the topic unless it is open already.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_CLOSED`, and what `node.run` throws
+   */
   async join(given: JoinOptions): Promise<Topic> {
     const { checkJoin, SharedTopic: Shared, TopicHandle } = await load();
     const options = await checkJoin(given, this.#port.limits);

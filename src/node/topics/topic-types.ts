@@ -38,7 +38,8 @@ export interface Published extends Omit<Publication, 'known'> {
   /** Whether the message was published. If not, nobody gets it, and `reason` says why. */
   readonly accepted: boolean;
   /**
-   * - `known`: this node has already sent or received these bytes. See `repeat`.
+   * The reason why the message was not published:
+   * - `known`: this node has already sent or received these bytes. Join with the option `repeat` to send them again.
    * - `overloaded`: too many messages wait for the disk.
    * - `silent`: the config of the topic has `hops: 0`.
    * - `left`: this node has left the topic.
