@@ -87,12 +87,14 @@ export interface Bowl {
   /** Whether `src` may administer this node: the node's own process, or a peer on the node's `admins` list. */
   readonly admin: boolean;
   /**
-   * Only in `onWatch` of `/~/gossip/source`: whether `src` has subscribed before, including in an earlier run. `true`
-   * does not prove that the facts which the agent sent to that earlier subscription arrived.
+   * Set only in `onWatch` of `/~/gossip/source`, the path whose facts `withGossip` publishes as rumors: whether the
+   * subscriber has subscribed before, including before a restart. `true` does not prove that the facts which the agent
+   * sent to that earlier subscription arrived.
    */
   readonly isReturning?: boolean;
   /**
-   * Set only for an app that runs in a group. `me()` is the user's id in the group, which members see as `heard.by`.
+   * Set only for an app that runs in a group. `me()` returns the user's id in the group, which other members see as the
+   * author of the user's messages (`heard.by`).
    */
   readonly group?: { me(): PeerId };
   /**
@@ -103,8 +105,9 @@ export interface Bowl {
   /** For wrappers: looks a rumor up in the node's seen-set. The set is in RAM, so a lookup is cheap. */
   readonly seen: (id: RumorId) => Seen | undefined;
   /**
-   * For wrappers: the peers that sent a rumor to this node, or announced its id. Under a `relay` effect with
-   * `isDiscreet`, the node forgets them after two to four minutes.
+   * For wrappers: the peers that sent a rumor to this node, or announced its id. If the wrapper's forwarding policy
+   * hides the origin of rumors (`isDiscreet` in the `relay` effect), the node forgets these peers after two to four
+   * minutes.
    */
   readonly tellers: (id: RumorId) => readonly PeerId[];
   /**
@@ -120,7 +123,7 @@ export interface Bowl {
   readonly limits: AgentLimits;
   /**
    * For wrappers: `false` if nothing subscribes to the app's `published$`, `received$` or `relayed$`. The wrapper may
-   * then report counts in place of single rumors.
+   * then report only the number of rumors, for metrics, instead of each rumor.
    */
   readonly isFollowed?: boolean;
   /**
@@ -133,8 +136,8 @@ export interface Bowl {
 }
 
 /**
- * The user's trust settings: blocked peers, labels for friends, and gossip config. Each answer applies to all devices
- * of a person.
+ * The user's trust settings: blocked peers, labels for friends, and gossip config. A block or a label applies to all
+ * devices of the person concerned.
  */
 export interface Trust {
   isBlocked(peer: PeerId): boolean;
@@ -210,7 +213,10 @@ export interface FactEffect {
   readonly paths: readonly Path[];
   readonly mark: Mark;
   readonly data: unknown;
-  /** On `/~/gossip/source`: the hop limit of this fact, 0 to 15. It applies only if it is below the config's `hops`. */
+  /**
+   * For a fact that `withGossip` publishes as a rumor (one on the path `/~/gossip/source`): the rumor's hop limit, 0 to
+   * 15. It applies only if it is below the `hops` of the app's gossip config.
+   */
   readonly hops?: number;
 }
 
@@ -294,7 +300,10 @@ export interface ReadRumor {
    * for a rumor that this node holds for proxy passing, since its subscribers may get that rumor from nobody else.
    */
   readonly leastReach: number;
-  /** A report for the app, which is emitted even if the agent fails on the rumor. */
+  /**
+   * A notification about this rumor for the app's streams, such as `received$`. It is emitted even if the agent's
+   * handler fails on the rumor.
+   */
   readonly report?: Report | undefined;
 }
 
@@ -334,7 +343,7 @@ export interface Rumor<Mark_ extends Mark = Mark, Data = unknown> {
   readonly src: PeerId;
   /** The device that wrote a `signed` message, proven by its signature. */
   readonly by?: PeerId;
-  /** The user who owns the device `by`, as in `heard.person`. Only on `received$`. */
+  /** The person who owns the device that signed the message. Set only on rumors of the app's `received$` stream. */
   readonly person?: PeerId;
 }
 
@@ -433,7 +442,7 @@ export interface Agent {
   /**
    * For wrappers: called when the agent stops or restarts, so that the wrapper can release its state in RAM. Must not
    * throw.
-   * @param run the `bowl.run` of the run that has ended
+   * @param run the object that handlers saw as `bowl.run` from the agent's start until this stop
    */
   readonly onStop?: (run: object) => void;
   /**

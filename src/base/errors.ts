@@ -49,7 +49,10 @@ export type ErrorDetails = {
   readonly cause?: unknown;
 } & (
   | {
-      /** For a bad argument: the middle of "Expected `field` …, got `value`": "to be an integer from 0 to 15". */
+      /**
+       * The requirement that a bad argument broke, such as "to be an integer from 0 to 15". The error's message then
+       * reads "Expected <field> <rule>, got <value>".
+       */
       readonly rule: string;
     }
   | {

@@ -50,7 +50,7 @@ export interface Limits {
   readonly handlerTimeoutMs: number;
   /**
    * How long a poke waits for a link and an answer.
-   * @defaultValue 30,000 (Urbit's time for a proxy)
+   * @defaultValue 30,000 (as long as Urbit's `/lib/gossip` waits in proxy passing)
    */
   readonly pokeTimeoutMs: number;
   /** How long `close` waits for events that were already accepted. @defaultValue 3,000 */
@@ -104,9 +104,12 @@ export const DEFAULT_LIMITS: Limits = Object.freeze({
 const FIXED_LIMITS = {
   /** Disconnected pals that are redialled at the full rate. With more of them, each is dialled less often. */
   maxMissingPals: 128,
-  /** Messages with unknown marks that one agent quarantines. The oldest are evicted first. */
+  /**
+   * Messages of unknown types (marks) that one agent saves until an upgrade of the app can read them. The oldest are
+   * evicted first.
+   */
   maxQuarantined: 1_000,
-  /** Total size of the quarantined messages of one agent. */
+  /** Total size of the messages of unknown types that one agent saves until an upgrade of the app can read them. */
   maxQuarantinedBytes: 4_194_304,
   /** Messages that one agent holds for proxy passing. Past the limit, it publishes the oldest. */
   maxHeld: 1_000,
@@ -122,11 +125,14 @@ const FIXED_LIMITS = {
   maxPendingPokes: 1_000,
   /** Total size of the unread messages of one reader of a topic. */
   maxUnreadBytes: 8_388_608,
-  /** How long a publication waits for the first neighbour (our choice: one dial that fails and one that succeeds). */
+  /**
+   * The longest that an open topic of this node waits for its first neighbour (our choice: one dial that
+   * fails and one that succeeds).
+   */
   neighborTimeoutMs: 10_000,
   /** Timers of one agent. The same limit applies to its open Observables. */
   maxTimers: 10_000,
-  /** Address records of strangers in the address book. */
+  /** Signed address records of strangers that the node's address book retains. */
   maxAddressRecords: 500,
   /** Members of one topic whose addresses the node remembers. */
   maxTopicRecords: 64,
@@ -137,7 +143,7 @@ const FIXED_LIMITS = {
    * choice: a friend who joins all of them at once sends five for each).
    */
   maxOverlayMessages: 500,
-  /** Handshakes in progress. */
+  /** Connection handshakes that may be in progress at once. */
   maxHalfOpen: 64,
   /** Handshakes in progress with one IPv4 address or one IPv6 /64. */
   maxHalfOpenPerPrefix: 8,
@@ -181,7 +187,9 @@ export type NodeLimits = Limits & Readonly<typeof FIXED_LIMITS>;
 /** The defaults of {@link NodeLimits}. */
 export const DEFAULT_NODE_LIMITS: NodeLimits = Object.freeze({ ...DEFAULT_LIMITS, ...FIXED_LIMITS });
 
-/** The most hops any app can have (our choice: ten reach 10,000 strangers in the simulator). */
+/**
+ * The highest hop limit that any app can set (our choice: in the simulator, ten hops already reach 10,000 strangers).
+ */
 export const MAX_HOPS = 15;
 
 /** The upper bound of every payload, whatever `maxPayloadBytes` is. */

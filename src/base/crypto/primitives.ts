@@ -11,9 +11,15 @@
 export interface Primitives {
   /** Whether two byte strings are equal. Not in constant time, so not for secrets. */
   isSame(a: Uint8Array, b: Uint8Array): boolean;
-  /** @returns 32 bytes */
+  /**
+   * Hashes data with SHA-256.
+   * @returns 32 bytes
+   */
   sha256(data: Uint8Array): Uint8Array;
-  /** @returns 64 lower-case hex digits */
+  /**
+   * Hashes data with SHA-256.
+   * @returns the hash as 64 lower-case hex digits
+   */
   sha256Hex(data: Uint8Array): string;
   /** SHA-256 of `head` followed by `rest`, in hex. Saves the caller a concatenation. */
   sha256HexOf(head: Uint8Array, rest: Uint8Array): string;

@@ -30,11 +30,12 @@ const PROBE_KEY = '5866666666666666666666666666666666666666666666666666666666666
  * all, since all peers must agree on which signatures are valid.
  */
 const INVALID_PROBES = [
-  // R has a component of order 8: valid only by the equation with the cofactor.
+  // A test signature (R, S) whose point R has a component of order 8. Only verifiers that multiply by the cofactor
+  // accept it.
   'da99e28ba529cdde35a25fba9059e78ecaee239f99755b9b1aa4f65df00803e2a740471e19e5af796b8edcce2d1b69fbe40981a710e31583aaee7ff4f87e0b05',
-  // R is not canonical: y = p + 1.
+  // A test signature (R, S) whose point R is not encoded canonically: y = p + 1, where p is the field prime.
   'eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f58d453ec84dba31cfaf6deefdf3bb44b935052b9ef89d0fdbf032368e620160b',
-  // S is not reduced modulo the group order.
+  // A test signature (R, S) whose scalar S is not reduced modulo the order of the Ed25519 group.
   '5866666666666666666666666666666666666666666666666666666666666666576431b7988737166aa2584bf90acd495b2dd7f3249d4c1a64bbfcf5bc16ad16',
 ];
 

@@ -67,7 +67,7 @@ function textOf(units: Uint8Array | Uint16Array): string {
 function bytesOf(text: string, encoding: Encoding = 'utf8'): ArrayLike<number> {
   if (encoding === 'utf8') return encoder.encode(text);
   if (encoding === 'utf16le') return new Uint8Array(Uint16Array.from(unitsOf(text)).buffer);
-  // The other encodings read only the low byte of each code unit.
+  // As in Node, latin1, hex and base64 read only the low byte of each UTF-16 code unit.
   const low = Uint8Array.from(unitsOf(text));
   if (encoding === 'latin1') return low;
   const letters = textOf(low);

@@ -94,7 +94,8 @@ function listenForAnnouncements(onAnnouncement: () => void): () => void {
     try {
       socket.addMembership(ANNOUNCE_GROUP);
     } catch {
-      // Most systems join the all-hosts multicast group by themselves.
+      // A failure to join the multicast group of router announcements is ignored: it is the all-hosts group, which most
+      // systems join by themselves.
     }
   });
   socket.unref();

@@ -41,7 +41,7 @@ export function lend(leastBytes: number): ArrayBuffer {
   return buffer;
 }
 
-/** Increments the reference count of a lent buffer. */
+/** Increments the reference count of a buffer from the pool, for one more holder who will give it back. */
 export function share(buffer: ArrayBuffer): void {
   refCounts.get(buffer)!.count += 1;
 }
