@@ -73,9 +73,9 @@ export class Closing {
   }
 
   /**
-   * Checks that a `leave` for all of the user's devices can succeed: a device that has left, or is leaving alone, can
-   * no longer remove the user's other devices.
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if one of those devices would stay despite `isEverywhere`
+   * Checks that a request to leave the group with all of the user's devices can succeed. A device that has already
+   * left, or is leaving alone, can no longer remove the user's other devices.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if such a request would leave another device of the user in the group
    */
   #expectToLeave(isEverywhere: boolean): void {
     const { isLeaving } = this;
@@ -96,7 +96,8 @@ export class Closing {
     await group.shell!.eraseApps();
     await group.files.remove();
     await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
-    // Members who have not heard of an upgrade can only learn of it, and so of the goodbye, in the earlier topic.
+    // Wipe the topics of earlier protocol versions, too. Until a member has received the goodbye, only the app's values
+    // go: members who have missed the upgrade can learn of it, and so of the goodbye, only in an earlier topic.
     await group.shell!.commandEarlier((core) => core.wipe(isHeard ? '' : APP_VALUES));
     await this.#stop();
     await this.#port.left(group.name, isHeard);

@@ -1,6 +1,7 @@
 /**
- * The `Group` that an app holds: a facade over the parts that serve the app's calls and streams, and their way to the
- * core. `group-internals.ts` declares what other folders may use beyond the public `Group`.
+ * Implements the `Group` that an app holds: a facade over the components that serve the app's calls and streams. It
+ * also gives those components access to the group's core. `group-internals.ts` declares what other folders may use
+ * beyond the public `Group`.
  */
 import {
   BehaviorSubject,
@@ -72,7 +73,11 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly personal: PersonalStore<T>;
   /** @internal */
   readonly files: MessageFiles;
-  /** The open documents and files that must finish before the group closes, by name. @internal */
+  /**
+   * The resources that must save their changes before the group closes, by name: open Yjs documents, and the group's
+   * files.
+   * @internal
+   */
   readonly companions: Map<string, Companion> = new Map<string, Companion>();
 
   readonly messages$: Observable<Message<T>>;
@@ -203,7 +208,10 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return (this.#departures ??= new code.Departures(this, this.#port));
   }
 
-  /** Runs a membership call. It begins at once if its code has loaded, and so keeps its order among the app's calls. */
+  /**
+   * Runs a call that changes the membership, such as `invite`, whose implementation loads on demand. Once that has
+   * loaded, the call begins synchronously, and so keeps its order among the app's other calls.
+   */
   async #call<R>(run: (calls: MembershipCalls) => Promise<R>): Promise<R> {
     const code = rareCalls ?? (await loadRareCalls());
     return run(new code.MembershipCalls(this, this.#port, this.#reported));
@@ -228,7 +236,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.close();
   }
 
-  // Access to the group's core, through its shell.
+  // The members below give access to the group's core, through its I/O adapter.
 
   /**
    * The group's current I/O adapter, whose updates the handle subscribes to. An upgrade or a merge of groups replaces
@@ -259,7 +267,8 @@ export class GroupHandle<T = unknown> implements Group<T> {
   }
 
   /**
-   * The error for a reason of refusal, with the messages that are specific to the group's protocol version.
+   * Makes the error that the app gets when the core refuses a command for this reason. Some error texts depend on the
+   * group's protocol version.
    * @internal
    */
   refusal(reason: string): HearsayError {
@@ -303,13 +312,13 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#reported.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
   }
 
-  /** Whether the group has messages, app entries or saved documents. */
+  /** Whether anything was written in the group: messages, log entries of apps that run in it, or saved documents. */
   get isWritten(): boolean {
     const { hasMessages } = this.#view.history;
     return hasMessages || this.#shell.apps.log.lines.size > 0 || Object.values(this.saved('')).some(hasBytes);
   }
 
-  // Opening and joining: see `join-stages.ts`.
+  // The methods below open and join the group. `join-stages.ts` has the logic.
 
   /** Applies the options with which the app opens the group, perhaps not for the first time. */
   use(options: Pick<GroupOptions<T>, 'schema' | 'latest' | 'files'>): void {
@@ -319,8 +328,9 @@ export class GroupHandle<T = unknown> implements Group<T> {
   }
 
   /**
-   * Pauses the handle while its shell is replaced. Commands wait until {@link followShell}, and the app's messages
-   * until {@link joined}. {@link release} ends both waits.
+   * Pauses the handle while its I/O adapter is replaced, as at a protocol upgrade. Commands wait until the new adapter
+   * is attached ({@link followShell}), and the app's outgoing messages until this device has caught up there
+   * ({@link joined}). {@link release} ends both waits.
    */
   hold(): void {
     this.#joining.stage$.next('switching');
@@ -348,14 +358,17 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#joining.admitted();
   }
 
-  // Ending: see `closing.ts`.
+  // The methods below close and leave the group. `closing.ts` has the logic.
 
   /** Whether the group is closed, or is being closed or left. @internal */
   get isEnding(): boolean {
     return this.#isClosed || this.#closing.isClosing || this.#closing.isLeaving;
   }
 
-  /** Has the open documents and files save their changes, before {@link end}. @returns `undefined` if none are open */
+  /**
+   * Asks the open documents and the group's files to save their changes. Call it before the handle ends.
+   * @returns `undefined` if none are open
+   */
   finish(): Promise<unknown> | undefined {
     if (this.companions.size === 0) return undefined;
     return Promise.all([...this.companions.values()].map((companion) => companion.finish()));

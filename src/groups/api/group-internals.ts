@@ -24,7 +24,7 @@ interface Commands<Members extends keyof GroupCore> {
 interface Services {
   /** The devices that are online. This device is one of them if it has a neighbour. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
-  /** The values that `core.save` has saved under keys with this prefix. */
+  /** The values that the app or the handle has saved for this group on this device, under keys with this prefix. */
   saved(prefix: string): Readonly<Record<string, unknown>>;
   /** Emits an event on the app's `events$`. */
   warn(event: GroupEvent): void;

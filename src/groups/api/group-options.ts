@@ -9,7 +9,10 @@ import type { GroupOptions } from '../group.ts';
 /** The default retention (our choice: a year of chat, with photos, which phones can afford). */
 export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Checks that an argument is a valid name for a group.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 export function expectName(field: string, name: unknown): void {
   if (typeof name !== 'string' || !isName(name))
     throw bad(field, `to be the name of a group, 1 to ${MAX_NAME_BYTES} bytes`, name);
@@ -53,7 +56,10 @@ export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Rete
   return { ...DEFAULT_RETENTION, ...keep };
 }
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Checks that an option is a positive whole number.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 export function expectCount(field: string, value: number): void {
   if (!Number.isSafeInteger(value) || value < 1) throw bad(field, 'to be a whole number from 1', value);
 }

@@ -9,13 +9,13 @@ import type { PastMembership } from '../membership/membership-log.ts';
 /** A resource that depends on a group, such as an open document of `hearsay/yjs`. */
 export interface Companion {
   /**
-   * Called before the group closes. Resolves once the resource's changes are on disk, or the failure to save them was
-   * reported.
+   * Called on a resource that depends on the group, such as an open document, before the group closes. Resolves once
+   * the resource's changes are on disk, or the failure to save them was reported.
    */
   finish(): Promise<void>;
   /**
-   * Called when the group's saved values may differ from those that the resource has read: they were replaced, or read
-   * again after a failure.
+   * Tells a resource that depends on the group, such as an open document, to read its saved values again. They may have
+   * changed, because they were replaced, or reloaded from disk after a failure.
    */
   restored(): void;
 }
@@ -44,9 +44,14 @@ export interface HandlePort {
   closes(closing: Promise<void>): void;
   /** Reports that the user leaves the group with these devices. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
-  /** Whether the user has accepted a link to the group, and the grant may not have arrived. */
+  /**
+   * Whether the user has accepted an invite link to the group, and this device's new grant may not have arrived yet.
+   */
   isAwaited(name: string): boolean;
-  /** Saves the record of this device's membership, after it has signed its goodbye. */
+  /**
+   * Saves what this device needs if it ever rejoins a group that it is leaving: its signed goodbyes, and its last
+   * sequence number and Lamport timestamp.
+   */
   remembers(name: string, past: PastMembership): Promise<void>;
   /** Upgrades the group to this protocol version, in the same handle, unless it has reached that version. */
   moves(version: number): Promise<void>;

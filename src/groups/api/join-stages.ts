@@ -91,12 +91,13 @@ export class JoinStages<T> {
     await firstValueFrom(merge(upToDate$, group.after(withinMs)));
     // Joining has succeeded, even if the read marks cannot be saved.
     if (isRead()) await group.personal.setBaseline().catch(() => undefined);
-    // The messages that the user wrote before joining are sent first, ahead of the writes that wait for the stage
-    // `ready`.
+    // If this group has replaced a private one of the same name, send the user's messages from there first. The app's
+    // new writes are held back until the stage becomes `ready`, and so come after them.
     await this.sendPending();
     this.stage$.next('ready');
     this.isLive = true;
-    // Members did not list this device before its admission, so it announces itself again.
+    // Before its admission, members did not know this device and could not show it as online, so it sends a heartbeat
+    // again.
     this.#heartbeats.beat(true);
   }
 
@@ -109,7 +110,8 @@ export class JoinStages<T> {
     if (!view.history.hasPending || !this.#reported.isUpToDate || group.isReader) return;
     const over = (): void => {
       this.#sendingPending = undefined;
-      // Another device of this user may have sent some of the pending messages.
+      // Reload the messages that still wait to be copied from the private group that this group replaced. Another
+      // device of the user may have sent some of them.
       view.history.setPending(pendingCopiesIn(group.shell!));
       view.listSoon();
       group.files.erase();

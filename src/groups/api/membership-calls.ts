@@ -66,7 +66,10 @@ export class MembershipCalls {
     await this.#port.invites.revoke(link, { group: group.name });
   }
 
-  /** Serves `Group.remove`. @param id of a person, or of one of this user's devices */
+  /**
+   * Removes a person or a device from the group, for the public `Group.remove`.
+   * @param id of a person, or of one of this user's devices
+   */
   async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
     const [group, { our, invites }] = [this.#group, this.#port];
     const { now, unfriend } = flagsOf(options, { now: true, unfriend: false });

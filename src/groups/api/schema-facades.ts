@@ -1,10 +1,10 @@
 /**
- * Gives each caller of `node.group` a facade whose `send` and `edit` apply that caller's schema. No schema ever
- * replaces another.
+ * Gives each caller of `node.group` a facade: a view of the group whose `send` and `edit` validate by that caller's
+ * schema. No schema ever replaces another.
  *
- * React code may make a new schema at each render, and renders again for each new object. So schemas with equal
- * fingerprints share a facade. A fingerprint proves nothing, so such a facade applies all its schemas, and sends only
- * data on which they agree.
+ * React code may make a new schema at each render, and renders again whenever it gets a new object. To end that loop,
+ * schemas with equal fingerprints (serialisations of their structure) share a facade. Such schemas may still behave
+ * differently, so the facade applies all of them, and sends only data on which they agree.
  */
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { variantOf } from '../../base/util/facade.ts';
@@ -14,9 +14,9 @@ import { compareOutputs } from '../../marks/compare-outputs.ts';
 import type { Group } from '../group.ts';
 
 /**
- * One limit for three counts (our choice): the schemas that share a facade, the fingerprints that are cached, and the
- * schemas with functions and equal fingerprints that get a facade each. Further ones are assumed to come from a render
- * loop, and share one.
+ * Bounds the memory for schemas (our choice). It limits the schemas that share one facade of a group, and the cached
+ * fingerprints (serialisations of a schema's structure). It also limits the separate facades for schemas that contain
+ * functions and have equal fingerprints: further ones are assumed to come from a render loop, and share a facade.
  */
 const MAX_SCHEMAS = 16;
 
@@ -28,7 +28,7 @@ interface Writer {
 interface SharedFacade {
   readonly facade: Group;
   readonly schemas: Schema[];
-  /** The number of facades so far for schemas with this fingerprint. */
+  /** How many facades of the group were made so far for schemas that have this same structure. */
   readonly count: number;
 }
 
@@ -38,8 +38,10 @@ export class SchemaFacades {
   #latest: Group | undefined;
 
   /**
-   * The facade for a schema. Without a schema, it is the facade that was returned last.
-   * @param first the existing facade of `writer`, which takes the first schema
+   * Returns the facade of the group whose `send` and `edit` validate by this schema. Without a schema, it returns the
+   * same facade as last time.
+   * @param writer the group's handle, which does the sending
+   * @param first the handle's default facade, which is used for the first schema
    */
   for(writer: Writer, first: Group, schema: Schema | undefined): Group {
     if (schema === undefined) return this.#latest ?? first;
@@ -49,8 +51,8 @@ export class SchemaFacades {
   #add(writer: Writer, first: Group, schema: Schema): Group {
     const { look, hasCode } = fingerprintOf(schema);
     let shared = this.#byFingerprint.get(look);
-    // A schema with functions gets its own facade at first: functions with equal source may close over different
-    // values.
+    // A schema that contains functions gets its own facade, up to a limit, even if it looks like an earlier schema:
+    // functions with equal source text may close over different values.
     if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
       const schemas: Schema[] = [];
       const own: Pick<Group, 'send' | 'edit'> = {
@@ -86,14 +88,17 @@ function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
   return { '~standard': { version: 1, vendor: '', validate: () => ({ issues }) } };
 }
 
-/** A text that is equal for schemas of equal structure, and whether the schema includes functions. */
+/**
+ * Computes a schema's fingerprint, which is equal for schemas of equal structure, and whether the schema contains
+ * functions.
+ */
 function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
   const seen = new Map<unknown, number>();
   // Only zod 4 is known to expose a schema's whole behaviour as data. Any other schema may hide functions.
   let hasCode = !('_zod' in schema);
   const shown = (key: string, given: unknown): unknown => {
-    // zod 4 describes each schema and each check in `_zod.def`. zod 3 returns an object's fields from the function
-    // `shape`.
+    // Replace each part of the schema by the data that define it. zod 4 has them in `_zod.def`, for each schema and
+    // check. zod 3 returns the fields of an object schema from a function named `shape`.
     const value: unknown =
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()

@@ -16,7 +16,10 @@ import { notOursError } from './refusal-errors.ts';
 export interface SendingHost {
   readonly name: string;
   readonly files: Pick<MessageFiles, 'expectSendable' | 'secure' | 'erased'>;
-  /** See `GroupShell.command`. */
+  /**
+   * Runs a command as one event of the group's core, and resolves once its changes are on disk.
+   * @param isBatched lets the command share its event with others
+   */
   command(run: (core: GroupCore) => void, isBatched?: boolean): Promise<void>;
   admitted(): Promise<void>;
   saved(prefix: string): Readonly<Record<string, unknown>>;
@@ -33,7 +36,10 @@ export class Sending<T> {
     this.#view = view;
   }
 
-  /** Serves `Group.send`. @param schema the caller's schema. By default, the one with which the history is read */
+  /**
+   * Validates the app's data and sends them as a message, for the public `Group.send`.
+   * @param schema the caller's schema. By default, the one that validates the group's history
+   */
   async send(schema: Schema | undefined, given: unknown, options?: SendOptions): Promise<void> {
     const [group, { our, clock }] = [this.#group, this.#port];
     const isStored = options === undefined || !isEphemeral(optionsOf(options));
@@ -93,10 +99,14 @@ export class Sending<T> {
   }
 }
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Reads the option `ephemeral`, or its deprecated inverse `keep`.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 function isEphemeral(options: SendOptions): boolean {
   if (nameInUse(options, 'ephemeral', 'keep') === 'ephemeral') return flagsOf(options, { ephemeral: false }).ephemeral;
-  // Release 9ff840f took any falsy `keep` for `false`.
+  // Stay compatible with release 9ff840f, where a falsy value of the deprecated option `keep`, such as 0, made a
+  // message ephemeral.
   const { keep } = options;
   expect(typeof keep !== 'string' && (keep as unknown) !== null, 'keep', 'to be true or false', keep);
   return !keep;

@@ -52,7 +52,10 @@ export interface UpdateDispatcherPort<T> {
 export class UpdateDispatcher<T> {
   /** The group's current I/O adapter. It is unset until the first {@link follow}. */
   shell!: GroupShell;
-  /** The ephemeral messages of members that no part of the handle reads: changes of documents, and cursors. */
+  /**
+   * The ephemeral messages from members that the handle only passes on, for `hearsay/yjs`: changes of documents, and
+   * cursors.
+   */
   readonly ephemeral$: Subject<EphemeralMessage> = new Subject<EphemeralMessage>();
   readonly #group: UpdateDispatcherHost<T>;
   readonly #port: UpdateDispatcherPort<T>;
