@@ -57,8 +57,8 @@ interface Candidate {
 }
 
 /**
- * Reads the files of the user's messages, and all others that this device attached. Files of groups without another
- * person get room first, and then the newest.
+ * Reads files for a backup: those in the user's messages, and any others that this device attached. If they do not all
+ * fit, files of groups with no other person have priority, and then the newest.
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function readOwnFiles(

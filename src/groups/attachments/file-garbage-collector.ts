@@ -1,11 +1,12 @@
 /**
- * Garbage collection for the files of messages that were taken back: a file goes if no other message and no document
- * names it. That follows from the stored messages, so it survives a crash. A saved note for each message records where
- * its files are deleted: on this device, and at which keepers. Without it, each start would delete a file that the user
- * has attached again.
+ * Garbage collection for the files of messages that were taken back: a file is deleted if no other message and no
+ * document names it. The garbage is computed from the stored messages, so a crash loses no deletion. A saved note for
+ * each message records where its files have been deleted already: on this device, and at which keepers. Without the
+ * note, each start would delete a file again, even if the user has attached it anew.
  *
- * An erased message no longer names its files. The core saves their hashes and keys separately, and `forgetSettled`
- * deletes those once nothing needs them. The files that `merge-orphaned-files.ts` lists go in the same way.
+ * A message whose content is erased no longer names its files. So the core saves their hashes and encryption keys
+ * separately, until `forgetSettled` finds that nothing needs them. Files left over from a merge of groups
+ * (`merge-orphaned-files.ts`) are collected in the same way.
  */
 import type { Attachment } from '../files/attachment.ts';
 import type { Erasure } from '../files/lazy-group-files.ts';
@@ -15,8 +16,8 @@ import type { FileIndex, FileUse } from './file-index.ts';
 import { DISCARDED_FILES, ERASED_FILES } from '../core/saved-group.ts';
 
 /**
- * The key prefix of the saved notes that record where a taken-back message's files are deleted. The message's id
- * follows the prefix.
+ * The key prefix of the saved notes that record where a taken-back message's files have been deleted already: on this
+ * device, and at which keepers. The message's id follows the prefix.
  */
 const ERASED = 'erased/';
 /**
@@ -34,7 +35,10 @@ const MAX_LOCATIONS = 32;
  * messages.
  */
 const SPENT = 'spent';
-/** The most attachments in the {@link SPENT} list, and the characters of each prefix in it (our choice). */
+/**
+ * How many taken-back attachments are remembered after their messages are gone, and how many characters of each one's
+ * encryption key identify it (our choice).
+ */
 const MAX_SPENT = 256;
 const SPENT_CHARACTERS = 8;
 /** The database key of the list of keepers to which this device may have uploaded files. */
@@ -44,16 +48,22 @@ export interface TakenBackPort {
   readonly our: PeerId;
   /** False if the node has no directory for files. */
   readonly hasFolder: boolean;
-  /** The saved values of the app and of its documents, with this key prefix. */
+  /** The values that are saved for this group on this device, including Yjs documents, under keys with this prefix. */
   saved(prefix: string): Readonly<Record<string, unknown>>;
-  /** @param isErasure true if deleted values must also be purged from the database's files */
+  /**
+   * Saves values for this group on this device. `undefined` deletes a key.
+   * @param isErasure true if deleted values must also be purged from the database's files
+   */
   save(values: Readonly<Record<string, unknown>>, isErasure?: boolean): void;
 }
 
 export class FileGarbageCollector {
   readonly #index: FileIndex;
   readonly #port: TakenBackPort;
-  /** For each message, the locations where its files are deleted. It is read at the first use. */
+  /**
+   * For each taken-back message, where its files have been deleted already: on this device, and at which keepers.
+   * Loaded from the saved values at the first use.
+   */
   #notes: Map<string, readonly string[]> | undefined;
   #spentKeys: readonly string[] | undefined;
   #keeperIds: readonly PeerId[] | undefined;
@@ -70,8 +80,8 @@ export class FileGarbageCollector {
   }
 
   /**
-   * Whether the attachment was in a message that was taken back, and nothing else names its file. Once that message is
-   * erased or no longer stored, only the latest `MAX_SPENT` such attachments are recognised.
+   * Whether the attachment was in a message that was taken back, and no other message or document names its file. Of
+   * attachments whose messages are erased or no longer stored, only a bounded number of recent ones are recognised.
    */
   had({ file, key }: Attachment): boolean {
     if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
@@ -124,8 +134,8 @@ export class FileGarbageCollector {
   }
 
   /**
-   * Deletes the saved hashes and encryption keys of erased entries' files, once those files are gone wherever this
-   * device has put them.
+   * When an entry is erased, the hashes and encryption keys of its files are saved so that the files can be deleted
+   * later. This drops those records once the files are gone from this device, and from the keepers that it uploads to.
    */
   forgetSettled(): void {
     const { our, hasFolder } = this.#port;
@@ -165,14 +175,14 @@ export class FileGarbageCollector {
     ));
   }
 
-  /** The taken-back messages whose files may still be at this location. */
+  /** The taken-back messages whose files have yet to be deleted at a location, which is this device or a keeper. */
   #lacking(location: string): readonly (readonly [id: string, files: readonly string[]])[] {
     return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(location) !== true);
   }
 
   /**
-   * Notes that the messages' files are deleted at a location, and drops the notes of messages that are no longer
-   * stored.
+   * Records that the files of these taken-back messages are now deleted at a location, which is this device or a
+   * keeper. It also drops the records of messages that are no longer stored.
    */
   #note(ids: readonly string[], location: string, more: object = {}): void {
     if (ids.length === 0) return;
@@ -208,8 +218,9 @@ const HASH_DIGITS = 64;
 const DASH = '-'.charCodeAt(0);
 
 /**
- * The hashes of the files that saved documents may name. Yjs writes a file's name verbatim, so a search for the dash
- * between hash and size finds them all without opening a document. A false positive only retains a file.
+ * The hashes of the files that saved Yjs documents may name. A file's content address has the form `<hash>-<size>`, and
+ * Yjs stores it verbatim, so a scan of the bytes for that pattern finds them all without opening a document. A false
+ * positive only retains a file.
  */
 function filesIn(values: readonly unknown[]): ReadonlySet<string> {
   const hashes = new Set<string>();

@@ -19,7 +19,10 @@ export interface FileUse {
   readonly entry: Entry;
 }
 
-/** The most copies of one message that are recognised, as in `duplicate-messages.ts`. */
+/**
+ * The most copies of one message that are recognised, as in `duplicate-messages.ts`. A copy is a message that its
+ * author signed again, after a fork of the author's log or a merge of groups.
+ */
 const MAX_COPIES = 32;
 
 export class FileIndex {
@@ -28,18 +31,28 @@ export class FileIndex {
   #unread: readonly Entry[] = [];
   /** The ids of entries that were dropped before they were indexed. */
   readonly #gone = new Set<string>();
-  /** For each entry that has files or is a change: the id of its message, by the entry's id. */
+  /**
+   * Maps the id of an indexed log entry to the id of the message that it is, edits or takes back. Only entries with
+   * files, edits and take-backs are indexed.
+   */
   readonly #indexed = new Map<string, string>();
   readonly #byFile = new Lists<FileUse>();
   readonly #byMessage = new Lists<FileUse>();
   /** Edits and take-backs, by the id of their message. */
   readonly #changes = new Lists<Entry>();
-  /** The ids of messages with files that are copies of each other, by their origin. */
+  /**
+   * The ids of messages with files that are copies of one original, by the original's id. An author signs a message
+   * again, as a copy, after a fork of the author's log or a merge of groups.
+   */
   readonly #copies = new Lists<string>();
 
   readonly #erasedFilesOf: (id: string) => unknown;
 
-  /** @param erasedFilesOf the attachments that were saved for an erased entry, without their names */
+  /**
+   * Creates an empty index.
+   * @param erasedFilesOf looks up the attachments, without file names, that were saved when an entry's content was
+   *   erased
+   */
   constructor(erasedFilesOf: (id: string) => unknown = () => undefined) {
     this.#erasedFilesOf = erasedFilesOf;
   }
@@ -65,12 +78,18 @@ export class FileIndex {
     this.#unread = entries;
   }
 
-  /** @returns whether any of the entries has a file or changes a message */
+  /**
+   * Adds log entries to the index.
+   * @returns whether any of them has a file, or edits or takes back a message
+   */
   add(entries: readonly Entry[]): boolean {
     return entries.filter((entry) => this.#add(entry)).length > 0;
   }
 
-  /** @returns whether any of the entries was in the index */
+  /**
+   * Removes log entries from the index.
+   * @returns whether any of them was in it
+   */
   drop(entries: readonly Entry[]): boolean {
     return entries.filter((entry) => this.#drop(entry)).length > 0;
   }
@@ -130,7 +149,8 @@ export class FileIndex {
       try {
         if (!this.#gone.has(idOf(entry.author, entry.number))) this.#add(entry);
       } catch {
-        // The entry has just left the disk, and its `dropped` update is on its way.
+        // The entry cannot be decoded, because it was just deleted from disk. Skip it: the core is about to report that
+        // it was dropped.
       }
     this.#gone.clear();
   }
@@ -176,7 +196,10 @@ export class FileIndex {
     return this.#byMessage.at(message).some(isErased) || this.#changesOf(message).some(isFinal);
   }
 
-  /** The valid edits and take-backs of a message, including those of its copies, which apply to all copies. */
+  /**
+   * The valid edits and take-backs of a message. If its author signed it more than once, after a fork or a merge of
+   * groups, a change to any of those copies applies to all.
+   */
   #changesOf(message: string): Entry[] {
     if (this.#changes.size === 0) return [];
     const copies = this.#copies.at(this.#originOf(message) ?? '');
@@ -215,7 +238,10 @@ class Lists<T> extends Map<string, T[]> {
   }
 }
 
-/** An entry's edit or take-back. An app entry is only encoded as an edit, and counts here as a message. */
+/**
+ * The edit or take-back that an entry makes, if any. An entry written by an app that runs in the group is encoded like
+ * an edit but edits nothing, so it counts here as a message.
+ */
 function changeIn(entry: Entry): Entry['changes'] {
   return isOfApp(entry) ? undefined : entry.changes;
 }

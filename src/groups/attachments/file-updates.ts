@@ -1,14 +1,21 @@
-/** Translates a group's updates for its files, which treat app entries as messages. */
+/**
+ * Adapts the updates of a group's core for the code that manages files. That code treats the log entries of apps that
+ * run in the group like ordinary messages.
+ */
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 
-/** Presents app entries as messages, so that their files spread and stay whether the app runs or not. */
+/**
+ * Presents the log entries of apps that run in the group as ordinary messages, so that their attached files are
+ * replicated and retained whether the app runs or not.
+ */
 export function updatesForFiles(
   update: GroupUpdate,
   { apps, members }: Pick<GroupShell, 'apps' | 'members'>,
 ): readonly GroupUpdate[] {
   if (update.type === 'all') {
-    // `lines` omits the blocks that are still undecoded, which is safe: none of their entries has an attachment.
+    // Each author's app entries, except those in batches on disk that have not been decoded yet. Omitting these is
+    // safe: a batch stays undecoded only if none of its entries has an attachment.
     const lines = [...apps.log.lines.values()].map((line) =>
       line.filter((one) => !members.roles?.isVoid(one.author, one.number)),
     );

@@ -29,8 +29,9 @@ export class ForwardedFiles {
   }
 
   /**
-   * Resolves once the file is copied, or no other group has all of it. In that case a group whose messages name the
-   * file downloads it, and the copy follows. Rejects if the copy fails.
+   * Copies a file that this device has sent in this group from another group of the node. If no other group has the
+   * whole file, it resolves without a copy: a group whose messages name the file downloads it, and the copy follows
+   * later. Rejects if copying fails.
    */
   copy(file: string): Promise<void> {
     if (!this.#port.isSentHere(file)) return Promise.resolve();
@@ -39,7 +40,10 @@ export class ForwardedFiles {
     return copying;
   }
 
-  /** Like {@link copy}, but reports a failure. @returns whether the file is likely to be here soon */
+  /**
+   * Copies a file from another group of the node, and reports a failure through the port instead of rejecting.
+   * @returns whether another group is still downloading the file, so that it is likely to be here soon
+   */
   async tryCopy(file: string): Promise<boolean> {
     await this.copy(file).catch((cause: unknown) => this.#port.failed(cause));
     return this.#port.now() < (this.#awaited.get(file) ?? -Infinity) + COMING_MS;
@@ -56,7 +60,10 @@ export class ForwardedFiles {
       .finally(() => this.#awaited.delete(file));
   }
 
-  /** @returns whether the source group had the file */
+  /**
+   * Copies a file from one other group into this group.
+   * @returns whether the other group had the file
+   */
   async #copyFrom(source: Pick<LazyGroupFiles, 'lend'>, file: string, mayLoad: boolean): Promise<boolean> {
     // If the source group closes or stops downloading, the next request for the file starts anew.
     const blob = await source.lend(file, mayLoad).catch(() => undefined);

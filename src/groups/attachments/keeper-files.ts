@@ -24,8 +24,8 @@ const KEPT_BYTES: number = 8 * 2 ** 20;
 /** The most files of a person at a keeper, each of which is checked after every start (our choice). */
 const MAX_KEPT = 32;
 /**
- * The most files, sent within `RECENT_MS`, that are only checked at a keeper and not uploaded, so that the app learns
- * which ones the keeper lacks (both our choice).
+ * Files beyond the user's upload allowance are only looked up at a keeper, so that the app learns which ones the keeper
+ * lacks. These are the most files to look up, and their greatest age in ms (our choices).
  */
 const MAX_RECENT = 64;
 const RECENT_MS: number = 24 * 60 * 60 * 1000;
@@ -84,28 +84,39 @@ export interface KeeperFilesPort {
   list(keepers: readonly Keeper[]): void;
 }
 
-/** A file to upload, or only to look for, because the app has to learn if a keeper lacks it. */
+/**
+ * A file of the user to track at keepers. If it is among the latest that fit the upload allowance (`isLatest`), it is
+ * uploaded. Otherwise it is only looked up, so that the app can warn that a keeper lacks it.
+ */
 interface Wanted extends SentFile {
   readonly name: string;
   readonly isLatest: boolean;
 }
 
 /**
- * The known state of a file at a keeper. `lacking`: the keeper will not get it. `absent`: this device lacks it, too.
- * `unsure`: the keeper had it, but a later upload may have evicted it.
+ * The known state of a file at a keeper.
+ * - `kept`: the keeper has it.
+ * - `lacking`: the keeper lacks it, and this device will not upload it.
+ * - `absent`: the keeper lacks it, and so does this device.
+ * - `unsure`: the keeper had it, but a later upload may have evicted it.
  */
 type Verdict = 'kept' | 'lacking' | 'absent' | 'unsure';
 
 export class KeeperFiles {
   readonly #port: KeeperFilesPort;
-  /** The group's keepers that are reachable now. Their `hasAll` does not cover files. */
+  /**
+   * The group's keepers that are reachable now. Their flag `hasAll` covers only messages and documents, and not yet
+   * files.
+   */
   #keepers: readonly Keeper[] = [];
   /**
-   * The known state of each file at each keeper, by keeper and {@link Wanted.name}. An element is dropped when its
-   * keeper is unreachable, or its file is no longer wanted.
+   * The known state of each file at each keeper, by keeper and then by the file's content address and encryption key. A
+   * state is dropped when its keeper is unreachable, or its file is no longer tracked.
    */
   #verdicts = new Map<PeerId, Map<string, Verdict>>();
-  /** Keepers that refuse to delete files. They are asked again at their next link, since they may have updated. */
+  /**
+   * Keepers that refuse to delete files. They are asked again when they reconnect, since they may have updated hearsay.
+   */
   #refusing: readonly PeerId[] = [];
   #wanted: readonly Wanted[] | undefined;
   #listed = '[]';
@@ -144,8 +155,8 @@ export class KeeperFiles {
 
   /**
    * Fetches a file from any keeper.
-   * @param attachments all that name the file, since the keeper has a separate store for each attachment's encryption
-   *   key
+   * @param attachments every attachment that names the file. Each has its own encryption key, and a keeper has a
+   *   separate store for each key, so all are tried
    */
   async find(attachments: readonly Attachment[]): Promise<Uint8Array | undefined> {
     const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
@@ -230,7 +241,10 @@ export class KeeperFiles {
     return true;
   }
 
-  /** Runs the jobs one at a time. A keeper at which one fails waits for the retry. */
+  /**
+   * Runs the due deletions, uploads and checks of files at keepers, one at a time. After a failure at a keeper, that
+   * keeper is skipped until the retry timer fires.
+   */
   async #runJobs(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -252,8 +266,9 @@ export class KeeperFiles {
   }
 
   /**
-   * Checks a file at a keeper, and uploads it if it is among the user's latest.
-   * @returns whether the file's state there is known now
+   * Checks whether a keeper has a file, and uploads it if it is among the user's most recent files that fit the upload
+   * allowance.
+   * @returns whether the file's state at the keeper is known now
    */
   async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
     const verdicts = this.#verdicts.get(keeper)!;
@@ -293,7 +308,8 @@ export class KeeperFiles {
       const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
-      // After another refusal, such as `closed` or `behind`, the retry asks the keeper anew which parts it has.
+      // Any other refusal, such as `closed` or `behind`, interrupts the upload. The retry first asks the keeper which
+      // parts of the file it has.
       if (refused !== undefined) return undefined;
       after = hashOfItem(item);
     }

@@ -1,7 +1,7 @@
 /**
- * Lists files that a merge of groups has orphaned, for `file-garbage-collector.ts` to delete. A replaced group shares
- * its folder with the joined group that takes its name. Not all of its messages are copied over, and no take-back could
- * delete the files of those left behind.
+ * Lists files that a merge of groups has orphaned, for `file-garbage-collector.ts` to delete. In a merge, a joined
+ * group replaces a private group of the same name, and inherits its folder of files. Not all messages of the private
+ * group are copied over, and no take-back could ever delete the files of those left behind.
  */
 import { attachmentsIn } from '../files/attachment.ts';
 import type { GroupCore } from '../core/group-core.ts';
@@ -9,14 +9,15 @@ import type { MessageFields } from '../messages/message-log.ts';
 import { DISCARDED_FILES } from '../core/saved-group.ts';
 
 /**
- * How many characters of an attachment's encryption key go into the database key of its record. A database key can
- * outlast a purge, so it must not reveal the whole encryption key.
+ * How many characters of an orphaned attachment's encryption key go into the database key that lists it for deletion. A
+ * deleted database key can linger in the database's files, so it must not reveal the whole encryption key.
  */
 const NAME_CHARACTERS = 8;
 
 /**
- * Lists the files of dropped messages or versions for deletion. Call it in the commit that drops them.
- * @param pending the messages that have yet to be sent. Their files stay, as do those of stored entries
+ * Lists for deletion the files of messages, or of their earlier versions, that a merge of groups does not copy. Call it
+ * in the commit that drops those messages.
+ * @param pending the messages that have yet to be copied. Their files stay, as do those of stored entries
  */
 export function discardFiles(
   core: GroupCore,

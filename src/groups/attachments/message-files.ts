@@ -57,7 +57,10 @@ interface Host {
 
 export class MessageFiles extends LazyGroupFiles {
   readonly #index = new FileIndex((id) => this.#group.shell?.savedValue(ERASED_FILES + id));
-  /** Created with the first `keepers` update, which comes after the keepers' code has loaded. */
+  /**
+   * Uploads this group's files to keepers, and fetches them from there. It is created when the core first reports its
+   * keepers, by which time the keeper client's code has loaded.
+   */
   #keeperFiles: KeeperFiles | undefined;
   readonly #keeperFilesPort: KeeperFilesPort;
   readonly #takenBack: FileGarbageCollector;
@@ -197,8 +200,9 @@ export class MessageFiles extends LazyGroupFiles {
   }
 
   /**
-   * Prefetches the files of an edit, or for this device's own edit copies them from other groups. `messages$` triggers
-   * that for messages, but emits no edits.
+   * Handles the files attached to an edit: prefetches those of another member's edit, and copies those of this device's
+   * own edit from the node's other groups. New messages get the same treatment through `messages$`, which emits no
+   * edits.
    */
   #onEdit(entry: Entry, isNew: boolean): void {
     const { author, changes, data } = entry;
@@ -239,7 +243,11 @@ export class MessageFiles extends LazyGroupFiles {
     }
   }
 
-  /** @throws HearsayError `HEARSAY_BAD_DATA` if a take-back has deleted a file in `data`, so no member could load it */
+  /**
+   * Checks the attachments of an outgoing message.
+   * @throws HearsayError `HEARSAY_BAD_DATA` if a take-back has deleted one of the files, so that no member could load
+   *   it
+   */
   expectSendable(data: unknown): void {
     const all = [...this.#all];
     const gone = attachmentsIn(data).find(
@@ -253,7 +261,10 @@ export class MessageFiles extends LazyGroupFiles {
     throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', message, value: gone.file });
   }
 
-  /** @returns whether messages may name other files than before */
+  /**
+   * Applies an update of the group's core to the index of attached files.
+   * @returns whether messages may name other files than before
+   */
   #updateIndex(update: GroupUpdate): boolean {
     if (update.type === 'messages') return this.#index.add(update.entries);
     if (update.type === 'dropped') return this.#index.drop(update.entries);
