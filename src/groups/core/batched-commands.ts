@@ -4,7 +4,10 @@
  */
 import type { GroupCore } from './group-core.ts';
 
-/** The most commands in one event (our choice: the messages of four blocks on disk, which take 50 ms to sign). */
+/**
+ * The most commands in one event (our choice: signing that many messages takes 50 ms, and they fill four of the batches
+ * in which messages are saved).
+ */
 const MAX_BATCH = 1_024;
 
 type Run = (core: GroupCore) => void;
@@ -28,7 +31,10 @@ export class BatchedCommands {
     this.#port = port;
   }
 
-  /** Queues a command for the next batch. @param run may run twice, and only its last run counts */
+  /**
+   * Queues a command for the next batch.
+   * @param run runs a second time, alone, if the batch fails. Only the effects of its last run count
+   */
   add(run: Run, answer: CommandAnswer): void {
     const count = this.#waiting.push({ run, answer });
     if (count === 1) queueMicrotask(() => this.flush());

@@ -1,6 +1,6 @@
 /**
- * Builds the parts of a group's core from its saved values, and connects them. `Neighbours`, `LocalAuthor` and
- * `AppReplicas` get this object as their port, and each declares the subset that it uses.
+ * Builds the components of a group's core from its saved values, and connects them. The resulting `CoreParts` object is
+ * also the port of `Neighbours`, `LocalAuthor` and `AppReplicas`, each of which declares the subset that it uses.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -84,7 +84,10 @@ export class CoreParts {
   readonly sync: AntiEntropy;
   readonly packets: PacketBatcher;
   readonly keepers: KeeperSelection;
-  /** The message log as a replica. A device that is too full for messages registers it with no neighbour or keeper. */
+  /**
+   * The message log as a replica for anti-entropy. A device whose disk quota leaves no room for messages does not sync
+   * this replica with neighbours or keepers.
+   */
   readonly messages: Replica;
   readonly forks: ForkRepair;
   readonly broadcasts: BroadcastReceiver;
@@ -163,7 +166,7 @@ export class CoreParts {
     this.#addReplicas(take);
     this.author = new LocalAuthor(this, originalProtocolOf(credentials).ordersByTime, profile.past);
     this.ephemeral = this.#makeEphemeral(common);
-    // Records the current summaries as the baseline, so that neighbours are sent only later changes.
+    // Let anti-entropy note the current summary of each replica, so that it tells neighbours only of later changes.
     sync.changed();
     this.membership = this.#makeMembership(common, profile, newSecret);
   }
@@ -235,7 +238,8 @@ export class CoreParts {
       maxRumorBytes: this.maxRumorBytes,
       give: (to, message) => this.packets.add(to, message, false),
       learn: (statements) => {
-        // `EphemeralMessages` verifies only its own signature context, which differs from that of statements since v3.
+        // Verify the signatures of membership statements that arrive by way of ephemeral messages. `EphemeralMessages`
+        // cannot do that: since group protocol v3, statements are signed under another domain-separation prefix.
         if (this.membership.merge(statements.filter(this.#signer('statement').isGenuine))) this.sync.changed();
       },
     };

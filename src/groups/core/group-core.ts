@@ -34,7 +34,7 @@ import type { Replica } from '../sync/anti-entropy.ts';
 const POLL_INTERVAL_MS = 4_000;
 /**
  * The key prefix of the saved values about keepers, such as read cursors. They are valid for one protocol version's
- * topic only, so `adopt` does not copy them at an upgrade.
+ * topic only, so a protocol upgrade does not copy them to the new topic.
  */
 const KEEPERS = 'keeper';
 
@@ -135,7 +135,7 @@ export class GroupCore {
     };
   }
 
-  // Neighbours and broadcasts: see `neighbour-sync.ts` and `broadcast-receiver.ts`.
+  // The methods below handle neighbours and incoming broadcasts, by delegating to the core's components.
 
   get isCaughtUp(): boolean {
     return this.#parts.neighbours.state.isCaughtUp;
@@ -178,7 +178,7 @@ export class GroupCore {
     return this.broadcasts.receive(mark, sealed, from);
   }
 
-  // This device's messages: see `local-author.ts`.
+  // The methods below write this device's own messages, by delegating to `local-author.ts`.
 
   get past(): PastMembership {
     return this.#parts.author.past;
@@ -209,7 +209,7 @@ export class GroupCore {
     this.#parts.author.restored();
   }
 
-  // Members: see `membership-writer.ts`.
+  // The methods below query and change the membership. `membership-writer.ts` signs the changes.
 
   isMember(peer: PeerId): boolean {
     return this.members.mayRead(peer);
@@ -232,7 +232,7 @@ export class GroupCore {
     this.membership.announceUpgrade();
   }
 
-  // The app's replicas: see `app-replicas.ts`.
+  // The methods below manage the replicas that the app shares, such as Yjs documents, through `app-replicas.ts`.
 
   share(replicas: ReadonlyMap<string, Replica>): void {
     this.#parts.shared.share(replicas);
@@ -251,21 +251,24 @@ export class GroupCore {
     this.#parts.shared.changed(name);
   }
 
-  // Storage.
+  // The methods below manage what the group saves on this device.
 
   /** Saves values for the app and the group's handle, on this device only. A value of `undefined` deletes its key. */
   save(values: Readonly<Record<string, unknown>>): void {
     for (const [key, value] of Object.entries(values)) this.#parts.event.save(APP_VALUES + key, value);
   }
 
-  /** Requests a purge: values that this event or an earlier one has deleted also leave the database's files. */
+  /**
+   * Requests a purge of the database, so that values which this event or an earlier one has deleted are physically
+   * removed from its files.
+   */
   purge(): void {
     this.#parts.event.outcome.isErasure = true;
   }
 
   /**
-   * Deletes the saved values with this key prefix, by default all, and the encrypted store that this device hosts for
-   * members.
+   * Deletes the group's saved values with this key prefix, by default all. It also deletes the encrypted store that
+   * this device hosts, like a keeper, for the group's other members.
    */
   wipe(prefix: string = ''): void {
     const { saved, event } = this.#parts;

@@ -151,8 +151,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   begin(values: DurableValues): this {
     this.#values = values;
     this.#core = this.#makeCore(this.#retention);
-    // Members may have uploaded changes of the app's replicas to the encrypted store that this device hosts. Reading
-    // them takes the keeper client.
+    // This device also hosts an encrypted store for other members, like a keeper. They may have uploaded changes of the
+    // app's replicas there, and reading those needs the keeper client, so load its code.
     if (values.saved.size > 0) this.#loadKeepers();
     return this;
   }
@@ -167,8 +167,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       keepers.onFriends(() => this.#befriend()),
       keepers.onMailboxItems((...item) => this.#openMailboxItem(...item)),
     ];
-    // `keeperCode$` is global, and a node ends its groups without closing each shell. So the subscription ends by
-    // itself once the code has loaded, or it would leak the shell.
+    // Wait for the keeper client's code to load. The subscription ends by itself then. Otherwise the global
+    // `keeperCode$` would leak this shell, since a node that stops does not close each shell.
     const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
       if (loaded !== undefined) this.#core.keepers.attach(loaded);
       this.#befriend();
@@ -202,11 +202,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#runEvent((core) => core.keepers.befriend(this.#port.keepers.friends));
   }
 
-  // Calls from the group's handle.
+  // The methods below serve calls from the group's handle.
 
   /**
    * Runs a command as one event and one commit. Resolves once the commit is on disk.
-   * @param isBatched lets the command wait for a microtask, and share an event with others. Then `run` may run twice
+   * @param isBatched lets the command wait for a microtask, and share an event with others. If that shared event fails,
+   *   `run` runs a second time, alone
    * @throws HearsayError `HEARSAY_REFUSED`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`,
    *   `HEARSAY_STORE_FAILED`
    */
@@ -276,8 +277,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       core.save(values);
     });
     this.#restart(false);
-    // Unread mailbox items were offered before this shell had the secret that decrypts them. Subscribing anew offers
-    // them again.
+    // Keepers delivered this device's unread mailbox items before this shell had the secret that decrypts them.
+    // Subscribing anew makes them deliver the items again.
     this.#stopFindingKeepers();
     this.findKeepers();
   }
@@ -348,7 +349,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     await Promise.all([this.#port.close(this.name), this.earlier?.close()]);
   }
 
-  // Events of the topic.
+  // The methods below receive the events of the group's topic: changes of neighbours, broadcasts and unicasts.
 
   neighbourUp(peer: PeerId): void {
     this.#runEvent((core) => core.met(peer));
@@ -361,7 +362,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   received(mark: string, payload: Uint8Array, from: PeerId): boolean {
-    // A future release may broadcast other marks. They are forwarded unread.
+    // This release knows two marks: `said` for stored messages, and `now` for ephemeral ones. A future release may
+    // broadcast others, so those are forwarded unread.
     if (mark !== 'said' && mark !== 'now') return true;
     const sealed = viewBytes(payload);
     let isForwarded = false;
@@ -410,8 +412,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   receivedReceipt(from: PeerId, content: Uint8Array): void {
-    // If the event fails, the neighbour is not told. It gets a new `hello` instead, which fetches its version vector,
-    // and that vector replaces the lost receipt.
+    // If this device fails to process the delivery receipt, it sends the neighbour a new anti-entropy `hello` instead
+    // of an error. That fetches the neighbour's version vector, which says all that the lost receipt did.
     const answer: CommandAnswer = (refused) => refused !== undefined && this.#core.refused(from);
     this.#runEvent((core) => core.receiveReceipt(from, dataIn(content)), answer);
   }
@@ -426,7 +428,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#runEvent((core) => core.received(from, sealed), done, true);
   }
 
-  // Events of the saved values.
+  // The callbacks below are called by the storage of the group's saved values.
 
   /** Rebuilds the core from the values on disk, with the same neighbours. */
   reloaded(): void {
@@ -497,7 +499,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       };
       return void this.#values.commit(this.#toWrite(outcome.saves), done, count, outcome.isErasure);
     } catch (error) {
-      // Usually the app has passed a value that cannot be sent, and the core is unchanged.
+      // Rebuild the core from the saved values only if the failed event has changed it. Usually it has not: the app has
+      // merely passed a value that cannot be sent.
       if (hasBegun && this.#core.hasChanged) this.#restart(isTaking && isOutOfSpace(error));
       return ['failed', error as Error];
     }

@@ -44,8 +44,9 @@ export type GroupUpdate =
   | { readonly type: 'messages'; readonly entries: readonly Entry[] }
   | { readonly type: 'dropped'; readonly entries: readonly Entry[] }
   /**
-   * App entries were added or revoked, or the set of known ones has become complete or incomplete. The updates `all`,
-   * `messages` and `dropped` never contain app entries.
+   * A change in the log entries of apps that run in the group: some were added or stopped counting, or this device has
+   * come to have, or to lack, all that it knows of. The updates about messages (`all`, `messages` and `dropped`) never
+   * contain such entries.
    */
   | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }

@@ -50,7 +50,9 @@ export class LocalAuthor {
   readonly #ordersByTime: boolean;
 
   /**
-   * @param ordersByTime true if the group began under v1, whose wall-clock order the Lamport timestamps continue
+   * Continues this device's sequence numbers from its log and its saved values.
+   * @param ordersByTime true if the group began under protocol v1, whose wall-clock order the Lamport timestamps
+   *   continue
    * @param past the record of an earlier membership, if this device has left the group before
    */
   constructor(port: LocalAuthorPort, ordersByTime: boolean, past: PastMembership | undefined) {
@@ -82,8 +84,8 @@ export class LocalAuthor {
     const entry = protocol.messages.signed(position, kept.apps.linked(fields), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
-    // The stored form is broadcast, not `entry`: if the entry repeats a message that was taken back, storing it has
-    // erased its content.
+    // Broadcast the entry as the log has stored it. If it is a re-signed copy of a message that was taken back, storing
+    // it has erased its content, which must not go out again.
     const { signed: bytes } = log.get(our, entry.number) ?? entry;
     if (keepers.isAsking) keepers.run((keeperSync) => keeperSync.hurry(nowMs, 'log'));
     const sealed = bytes.length < maxRumorBytes ? ring.seal('said', bytes) : undefined;
@@ -134,8 +136,8 @@ export class LocalAuthor {
   }
 
   /**
-   * Call it with the entries that a removal dropped. Dropped entries of this device become valid again if it is invited
-   * anew, so it must not reuse their sequence numbers.
+   * Call it with the log entries that stopped counting because their author was removed. If that author is this device,
+   * the entries count again once it is invited anew, so it must not reuse their sequence numbers.
    */
   dropped(entries: readonly Entry[]): void {
     const { our, event } = this.#port;

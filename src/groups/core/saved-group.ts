@@ -20,8 +20,8 @@ export const APP_VALUES = 'app/';
  */
 export const ERASED_FILES = 'erased-files/';
 /**
- * A key prefix below `APP_VALUES`, for the hashes and encryption keys of files that a merge of groups has left without
- * a message.
+ * A key prefix, within the app's saved values, for the hashes and encryption keys of orphaned files. A file is orphaned
+ * when a joined group replaces a private one, and the file's message is not copied over.
  */
 export const DISCARDED_FILES = 'discarded/';
 /**
@@ -43,28 +43,30 @@ export const KEY_ROTATION = 'renewal';
 export const HAS_EXTENDED = 'later';
 
 /**
- * The database key that lists an author's saved blocks that hold only app entries. It exists for each author who has
- * written an app entry.
+ * The database key that lists which of an author's blocks (saved batches of consecutive log entries) hold only entries
+ * of apps, and no chat. It exists for each author who has written an entry of an app.
  */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 
 /**
- * The database key that lists an author's closed blocks: saved blocks of app entries alone, none with an attachment.
- * Opening a group does not decode them.
+ * The database key that lists an author's closed blocks. A block is a saved batch of consecutive log entries. It is
+ * closed if apps wrote all of them and none has an attachment, so that opening the group need not decode it.
  */
 export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${author}`;
 
 type Found = Entry | ClosedBlock<Entry>;
 
-/** Consecutive messages under one saved key: a block, or a single message. */
+/**
+ * An author's consecutive messages that are saved under one database key: a full batch (a block), or a single message.
+ */
 interface StoredRun extends SavedRun {
   readonly first: number;
   readonly count: number;
 }
 
 /**
- * The saved blocks and single messages of one author. All of that author's entries share this one `author` string,
- * which makes them fast to compare.
+ * All saved messages of one author, in runs of consecutive ones. All of that author's entries share this one `author`
+ * string, which makes them fast to compare.
  */
 interface AuthorRuns {
   readonly author: PeerId;
@@ -132,9 +134,9 @@ export function restore(
 }
 
 /**
- * Lists an author's entries by sequence number. It sorts the saved runs and not the entries, since a full group has 40
- * runs for 10,000 entries.
- * @param closed the indexes of the blocks that may stay undecoded
+ * Lists an author's entries by sequence number. Consecutive entries are saved together in runs, and it sorts those
+ * instead of the entries, since a full group has only 40 runs for 10,000 entries.
+ * @param closed the indexes of the full runs (blocks) that may stay undecoded
  * @param upTo the sequence number of the author's last entry that counts
  */
 function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
@@ -154,10 +156,10 @@ function openInto<List extends Found[]>(list: List, run: StoredRun): List {
 }
 
 /**
- * Makes a test that tells an author's app entries from chat, and decodes as few entries as it can. Release 9ff840f
- * stores app entries without an index of their blocks.
+ * Makes a predicate that tells an author's log entries written by apps from chat messages. To decode as few entries as
+ * it can, it uses the saved index of the batches that hold only entries of apps. Release 9ff840f wrote no such index.
  * @param last the author's last entry
- * @returns `undefined` if the author has written no app entry
+ * @returns `undefined` if no app has written an entry as this author
  */
 function appTestOf(saved: SavedValues, author: PeerId, last: Found): ((entry: Entry) => boolean) | undefined {
   const indexes = saved.get(appBlocksKey(author)) as readonly number[] | undefined;
