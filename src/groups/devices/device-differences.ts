@@ -11,7 +11,8 @@ export interface DeviceDifferences {
   readonly missing: readonly PeerId[];
   /**
    * The user's devices that joined the group separately, and so count as another person there. Only those whose grant
-   * comes after this device's in the membership log are listed.
+   * comes after this device's in the membership log are listed, since this device can declare only those to be its
+   * person's.
    */
   readonly apart: readonly PeerId[];
   /** Devices and backup keys that are no longer the user's, and are still in the group. */
@@ -32,8 +33,8 @@ export function differencesIn(
 ): DeviceDifferences {
   if (!group.mayRead(our)) return { missing: [], apart: [], lost: [] };
   const open = group.grants.filter(({ isOpen }) => isOpen);
-  // Members attribute a device to the person of its first grant that has not ended. So only a device with an earlier
-  // grant can claim one with a later grant.
+  // Members attribute a device to the person of its first grant that has not ended. So a device can claim another one
+  // as belonging to its own person only if its own grant comes earlier.
   const firstOf = (device: PeerId): number => open.findIndex((grant) => grant.device === device);
   const ours = open[firstOf(our)]!;
   const isClaimed = (device: PeerId): boolean =>
@@ -48,9 +49,9 @@ export function differencesIn(
 }
 
 /**
- * The lost devices that are in a group, and the devices that they claimed there without the device group knowing, such
- * as a thief's second device.
- * @param deviceGroup the membership log of the device group
+ * The lost devices that are in a group, plus any device that they added there as the user's own, but that is missing
+ * from the user's list of devices, such as a thief's second device.
+ * @param deviceGroup the membership log of the hidden group of the user's devices
  * @param backups ids of grants for backups that go on working
  */
 export function withDependentDevices(
@@ -60,7 +61,8 @@ export function withDependentDevices(
   backups: readonly string[],
 ): readonly PeerId[] {
   const found = new Set(lost);
-  // One pass is enough, since each grant comes after that of its signer.
+  // One pass over the grants finds even the devices that were added indirectly, since each grant comes after that of
+  // its signer.
   for (const { id, device, under, isOwn } of group.grants) {
     const isVouchedFor = deviceGroup.isIn(device) || backups.includes(id);
     const hasOtherGrant = (): boolean =>

@@ -33,11 +33,17 @@ export interface DeviceWelcome extends GroupCredentials {
   readonly person: PeerId;
   /** The user's name. */
   readonly name: string;
-  /** Blocks and configs, as in `trust-settings-sync.ts`. Release 9ff840f neither sends nor reads them. */
+  /**
+   * The user's blocked peers and app configs, as the registers of `trust-settings-sync.ts`. Release 9ff840f neither
+   * sends nor reads them.
+   */
   readonly trust?: unknown;
 }
 
-/** How long the other device may be unreachable while its user is asked, in ms (our choice: a phone's app wakes up). */
+/**
+ * How long the device that made the invite link may be unreachable while its user is asked to confirm the new device,
+ * in ms (our choice: time for the user to return to a phone app that was suspended).
+ */
 const ABSENT_MS = 5 * 60_000;
 
 /**
@@ -93,7 +99,8 @@ export async function requestDeviceLink(
         resolve({ ...welcome, by: inviter });
       },
       rumors: () => undefined,
-      // The subscription is renewed with the next connection.
+      // A lost connection is no failure yet: the subscription is renewed if the other device reconnects before the
+      // timeout.
       lost: () => void (cancelAbsence ??= clock.after(ABSENT_MS, gone)),
       kicked: gone,
     });

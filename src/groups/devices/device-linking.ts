@@ -29,7 +29,10 @@ export interface DevicePort {
   device(): NodeOnDisk;
   /** The user's name, if one was given. */
   givenName(): string | undefined;
-  /** Called when another device has changed a block or a config, or when the warnings have changed. */
+  /**
+   * Called when another device of the user has blocked or unblocked a peer or changed an app's config, or when the
+   * warnings about settings that are not in sync have changed.
+   */
   trustChanged(): void;
   readonly hold: PauseApp;
 }
@@ -71,8 +74,8 @@ export class DeviceLinking {
   }
 
   /**
-   * Loads blocks and configs. After a restore from a backup, it first gives the user's other devices some seconds to
-   * send newer ones.
+   * Loads the user's blocked peers and app configs. After a restore from a backup, it first gives the user's other
+   * devices some seconds to send newer ones.
    */
   async learnTrust(myDevices: MyDevices): Promise<void> {
     const isRestored = this.#app.peek(IS_RESTORED) === true;
@@ -127,7 +130,8 @@ export class DeviceLinking {
         message: 'This device is linked to others already. Remove it there first.',
       });
     const { by, name, person, trust, ...credentials } = await requestDeviceLink(this.#port, link, showCode);
-    // Save blocks and configs before this device is linked on disk, so that it never runs an app without them.
+    // Save the user's blocked peers and app configs before saving that this device is linked, so that even after a
+    // crash it never runs an app without them.
     await this.trust.reconciled(trust);
     // This device's backups from before it was linked go on working in their groups, so carry their entries over to the
     // new device group.
@@ -148,7 +152,10 @@ export class DeviceLinking {
     return (this.#beginning ??= this.#beginNow().finally(() => (this.#beginning = undefined)));
   }
 
-  /** Creates a device group if there is none, or if this device was removed from it, as by a thief. */
+  /**
+   * Creates a hidden group for the user's devices if there is none, or if this device was removed from it, for example
+   * by the thief of another device.
+   */
   async #beginNow(): Promise<MyDevices> {
     const { our, newSecret } = this.#port;
     if (this.myDevices?.inside.includes(our) === true) return this.myDevices;

@@ -45,7 +45,7 @@ export function missesGroups(map: DeviceMap, device: PeerId): boolean {
 
 /**
  * Whether a device is known not to speak this version of the group protocol. False for a device that was just linked,
- * and has written nothing to the device map yet.
+ * and has written nothing to the map that the user's devices replicate yet.
  */
 export function isTooOld(map: DeviceMap, device: PeerId, version: number): boolean {
   return map.get(DEVICE + device) !== undefined && !speaks(map, device, version);

@@ -12,16 +12,16 @@ import type { BackupGrants } from './backup/backup.ts';
 export const NAME = 'name';
 export const GROUP = 'group/';
 /**
- * The key prefix for the user's groups of protocol v3 and above. Under {@link GROUP}, release 9ff840f would run them as
- * v2.
+ * The key prefix for the user's groups of protocol v3 and above. They cannot share the prefix of older groups, because
+ * release 9ff840f would find them there, and run them as v2.
  */
 export const NEWER_GROUP = 'newer-group/';
 /** The key prefix for each device's newest group protocol version. Release 9ff840f writes none, and speaks v2. */
 export const SPEAKS = 'speaks/';
 export const PAL = 'pal/';
 /**
- * The key prefix for tombstones, which override a concurrent write under {@link PAL}: the user took a label off or,
- * with the label '', dropped the friend.
+ * The key prefix for tombstones, each of which records that the user took a label off a friend or, with the label '',
+ * dropped the friend. A tombstone overrides another device's concurrent write of that friend's entry.
  */
 export const ENDED = 'ended/';
 export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
@@ -32,14 +32,14 @@ export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/
 export const VIA = 'via/';
 export const DEVICE = 'device/';
 /**
- * The text that a device appends to its name under {@link DEVICE} while another device is too old for one of the user's
- * groups. The list of devices is the only place where release 9ff840f shows a text from this release without joining a
- * group.
+ * The text that a device appends to its own name in the device map while another device of the user is too old for one
+ * of the user's groups. The user then reads it on the old device: its list of devices is the only place where release
+ * 9ff840f shows a text from this release without joining a group.
  */
 export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
 /**
- * The key prefix under which a device shows that it obeys shared blocks and configs, which release 9ff840f does not.
- * The value lists the user's devices that it knows.
+ * The key prefix under which a device declares that it applies the blocked peers and app configs that the user's
+ * devices share, which release 9ff840f does not. The value lists the user's devices that it knows.
  */
 export const FOLLOWS = 'follows/';
 /**
@@ -54,7 +54,10 @@ export const BACKUPS = 'backups/';
 /** The key prefix for each device's read marks, receipts and mutes of each group. */
 export const STATE = 'state/';
 export const stateKey = (group: string, device: PeerId | ''): string => `${STATE}${group}/${device}`;
-/** The prefix of values that this device saves locally for {@link DeviceMap.agreed}. They are not replicated. */
+/**
+ * The prefix of values that this device saves locally, and does not replicate: the map's values as of its last
+ * reconciliation, which are the base of a three-way merge.
+ */
 const AGREED = 'agreed/';
 export const leftKey = (group: string, device: PeerId): string => `left/${group}/${device}`;
 
@@ -82,7 +85,10 @@ export class DeviceMap {
     return typeof name === 'string' ? name.replace(UPDATE_NOTICE, '') : undefined;
   }
 
-  /** Whether a device of the user runs release 9ff840f: it has named itself, but has no entry under {@link FOLLOWS}. */
+  /**
+   * Whether a device of the user runs release 9ff840f: it has written its name to the map, but not the entry by which
+   * later releases declare that they apply the user's shared trust settings.
+   */
   isOutdated(device: PeerId): boolean {
     return this.get(DEVICE + device) !== undefined && this.get(FOLLOWS + device) === undefined;
   }
@@ -111,8 +117,9 @@ export class DeviceMap {
   }
 
   /**
-   * Writes the values that differ from the map. `null` deletes one.
-   * @param agreed saved locally in the same commit: see {@link agreed}
+   * Writes those of the values that differ from what the map has. `null` deletes one.
+   * @param agreed values that are saved only on this device, in the same commit, as the base of the next three-way
+   *   merge
    */
   async write(
     values: Readonly<Record<string, unknown>>,
@@ -124,8 +131,8 @@ export class DeviceMap {
     for (const [key, value] of all) this.#pending.set(key, value);
     try {
       await this.#group.command((core) => {
-        // Save `agreed` only if the map accepts the write. A refused event that has saved something restarts the
-        // group's core, whose updates would trigger this write again at once.
+        // Save the local merge base only if the map accepts the write. A refused event that has saved something
+        // restarts the group's core, whose updates would trigger this write again at once.
         if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {

@@ -1,6 +1,7 @@
 /**
- * Distinguishes changes of pals that a friend's device list caused from those that the user made. Both reach `pals` as
- * the same commands, but only the user's may end a friendship, or overrule another device of the user.
+ * Records why a pal was added or dropped: automatically, because a friend's list of devices changed, or by the user.
+ * The friend graph gets the same commands in both cases, but only the user's action may end a friendship, or overrule
+ * another device of the user.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
@@ -13,8 +14,8 @@ import type { PalsHandle } from '../../pals/pals-handle.ts';
 export type FriendChangeCause = PeerId | 'lost';
 
 /**
- * The most recorded causes that wait for {@link takeCause} (our choice). The limit matters on a node whose user has no
- * other devices, which never takes them.
+ * The most automatic changes of pals whose cause is remembered until the sync between the user's devices reads it (our
+ * choice). The limit matters on a node whose user has no other devices, where nothing ever reads them.
  */
 const MAX_CAUSES = 256;
 const CAUSES = new WeakMap<PalsHandle, Map<PeerId, FriendChangeCause>>();
@@ -27,8 +28,8 @@ export function noteCause(pals: PalsHandle, device: PeerId, cause: FriendChangeC
 }
 
 /**
- * Reads and deletes a recorded cause.
- * @returns `undefined` for a change by the user, and at a second call
+ * Returns why a friend's device was added or dropped automatically, and forgets that record.
+ * @returns `undefined` if the user made the change, and at a second call
  */
 export function takeCause(pals: PalsHandle, device: PeerId): FriendChangeCause | undefined {
   const cause = CAUSES.get(pals)?.get(device);

@@ -14,7 +14,10 @@ export interface DeviceLoss {
   readonly lost: readonly PeerId[];
   /** The friend's other devices. */
   readonly inside: readonly PeerId[];
-  /** The groups in which the friend's other devices remove the lost ones, each as a {@link groupTag}. */
+  /**
+   * The groups in which the friend's other devices remove the lost ones. Each is named by a hash that only a member of
+   * that group can recognise ({@link groupTag}).
+   */
   readonly covered: readonly string[];
 }
 
@@ -33,12 +36,12 @@ export function groupTag(friend: PeerId, group: string): string {
 }
 
 /**
- * Removes a friend's lost devices from the groups in which the friend cannot. Where this device lacks the authority, it
- * raises the event `lost-device`.
+ * Removes a friend's lost devices from the groups in which the friend has no other device to do so. In a group where
+ * this device lacks the authority, it raises the event `lost-device`.
  */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
-  // Skip the groups in which the friend removes the devices. There, a removal by this device would also end the backup
-  // by which the friend is about to return.
+  // Skip the groups from which the friend removes the lost devices. There, a removal by this device would also revoke
+  // the lost device's backup, which the friend may be about to restore.
   const uncovered = [...port.directory.groups].filter(
     ([, saved]) => !loss.covered.includes(groupTag(port.our, idOfGroup(saved))),
   );
@@ -50,8 +53,8 @@ async function removeFrom(name: string, { our, running }: LossPort, { lost, insi
   const departures = await group.departures();
   const { members } = group.shell!;
   const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));
-  // Leave the removal to the friend only if a remaining device has signed a profile here: one without a profile may not
-  // know of the group.
+  // Leave the removal to the friend only if one of the friend's remaining devices has signed a `profile` statement in
+  // this group. A device that was admitted but never signed one may not know that the group exists.
   const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasProfile(device);
   if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) return;
   const { person } = members.members.get(devices[0]!)!;

@@ -12,17 +12,20 @@ import type { PeerId } from '../../base/ids.ts';
 export const ME = 'hearsay/me';
 /** The mark of the poke in which a friend sends its signed device list. */
 export const DEVICES = 'devices';
-/** The mark by which a friend returns statements about the user's devices that this device lacks. */
+/**
+ * The mark of the poke in which a friend sends this device the membership statements about the user's own devices that
+ * it has missed, such as the removal of a lost one.
+ */
 export const YOUR_DEVICES = 'your-devices';
 const LINK_PATH = '/link';
-/** How long a device link is valid, in ms (our choice: long enough to find the phone). */
+/** How long an invite link for a new device of the user is valid, in ms (our choice: long enough to find the phone). */
 export const LINK_MS: number = 60 * 60 * 1000;
 /** The prefix of the storage keys under which the agent saves each friend's devices. */
 export const FRIEND = 'friend/';
 
 /**
- * The storage key prefixes of the registers that `trust-settings-sync.ts` replicates: `TRUST` covers both, and
- * `APP_TRUST` only the app configs.
+ * The storage key prefixes of the settings that the user's devices replicate. `TRUST` covers both blocked peers and app
+ * configs, and `APP_TRUST` only the app configs.
  */
 export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
@@ -73,8 +76,8 @@ export interface MeAgentPort {
    */
   onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
   /**
-   * Handles the statements about the user's devices that a friend returns because this device's signed device list
-   * lacked them.
+   * Handles membership statements about the user's own devices that a friend has sent, after noticing that this
+   * device's signed device list lacked them.
    */
   onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
 }

@@ -1,5 +1,6 @@
 /**
- * Implements `node.me`. It loads the code for several devices only once there is another device, a link or a backup.
+ * Implements `node.me`. The code that syncs several devices is loaded only once the user has another device, invites
+ * one, or uses a backup.
  */
 import { deviceName } from '#platform';
 import { BehaviorSubject, concat, defer, mergeMap } from 'rxjs';
@@ -71,7 +72,7 @@ export class MeHandle implements Me {
   /** The device list of each friend who has sent one, under the id of each device in it. */
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
   /**
-   * A promise that is pending while this device, at its start, may lack a block or an app config that another of the
+   * Pending while this device, after its start, may not yet know of a blocked peer or an app config that another of the
    * user's devices has. Never rejects.
    */
   learnsTrust: Promise<void> | undefined;
@@ -238,7 +239,7 @@ export class MeHandle implements Me {
   #changed(): void {
     this.trustChanged();
     const devices = this.#myDevices?.devices ?? [];
-    // A device that was removed lists only itself.
+    // If this device was removed from the user's devices, `node.me.devices` shows only this device from then on.
     if (devices.some(({ isThis }) => isThis)) this.#devices$.next(devices);
     else if (this.#myDevices !== undefined) this.#devices$.next(this.devices.filter(({ isThis }) => isThis));
   }

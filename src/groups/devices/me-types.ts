@@ -15,7 +15,10 @@ export interface Device {
 /** A device that has opened your link from {@link Me.link}, and wants to be one of yours. */
 export interface Newcomer {
   readonly name: string;
-  /** Six digits, such as `123 456`. The new device shows the same, and nobody else's device does. */
+  /**
+   * A confirmation code of six digits, such as `123 456`, for your user to compare. The new device shows the same code,
+   * and nobody else's device does.
+   */
   readonly code: string;
 }
 
@@ -30,9 +33,12 @@ export interface StillThere {
   /** The devices that are still in the group. Empty for a backup that nobody has restored. */
   readonly devices: readonly PeerId[];
   /**
-   * - `old-rules`: group protocol v1 does not allow it. Once you call `group.upgrade()`, a lost device is out.
-   * - `not-in-group`: this device has no right there, as after leaving. Ask the member who invited you.
-   * - `limit`: this device has signed its 127 removals there, or the backup is older than its maker's last 32.
+   * Why the lost device or the backup still has access to the group:
+   * - `old-rules`: group protocol v1 does not allow the removal. It takes effect for a lost device once you call
+   *   `group.upgrade()`.
+   * - `not-in-group`: this device has no authority in the group, as after leaving it. Ask the member who invited you.
+   * - `limit`: this device has used up its 127 removals in the group, or the backup is not among the last 32 of the
+   *   device that made it.
    * - `failed`: the group could not be opened or written. The node goes on trying, also after a restart.
    */
   readonly reason: 'old-rules' | 'not-in-group' | 'limit' | 'failed';
@@ -71,22 +77,24 @@ export interface Me {
    */
   link(options: { readonly confirm: (newcomer: Newcomer) => boolean | Promise<boolean> }): Promise<string>;
   /**
-   * Removes a lost device from all your groups, which get new keys, and from your friends. It keeps what it has, and
-   * gets nothing new. Any device of yours can do that, whichever was there first. The backup that it began with ends,
-   * too, and so do devices that it added to a group and that {@link devices} lacks.
-   * @param options.now Removes it although members of some group are offline. Its actions there that this device has
-   *   not received may go with it: messages, and friends whom it let in.
-   * @returns each group in which it is still a member. Only an empty list means success
-   * @throws HearsayError `HEARSAY_UNREACHABLE` with the names of such groups, `HEARSAY_NOT_A_MEMBER` if it is no device
-   *   of yours
+   * Removes a lost device from all your groups, which get new keys, and from your friends' lists. The lost device keeps
+   * the data that it has, and gets nothing new. Any device of yours can remove any other. If the lost device was
+   * restored from a backup, that backup is revoked, too. So are devices that it added to a group as yours, and that
+   * {@link devices} does not list.
+   * @param options.now Removes the device even while members of some group are offline. Its actions in that group that
+   *   this device has not received may be undone: its messages, and its admission of friends.
+   * @returns each group in which the lost device is still a member. Only an empty list means success
+   * @throws HearsayError `HEARSAY_UNREACHABLE` with the names of groups whose members are offline,
+   *   `HEARSAY_NOT_A_MEMBER` if the id is no device of yours
    */
   remove(id: PeerId, options?: { readonly now?: boolean }): Promise<readonly StillThere[]>;
   /**
-   * All that this device has of your groups, friends and apps, as the bytes of a file, and the six words that open it.
-   * `createNode({ dir, backup: { data, words } })` makes a new device of yours from them, also if no other one is left,
-   * and with nobody online. Anybody who has both can act as you, so keep them apart. If you lose the device and remove
-   * it, its last backup goes on working. It holds up to 64 MiB of your own files, and `leftOut` lists the rest of them.
-   * It holds no files of others. Saving a backup ends no other one: see {@link revoke}.
+   * Makes a backup of all that this device has of your groups, friends and apps: the bytes of a file, and the six words
+   * that decrypt it. `createNode({ dir, backup: { data, words } })` makes a new device of yours from them, even if no
+   * other one is left, and with nobody online. Anybody who has both can act as you, so keep them apart. If you lose
+   * this device and remove it, its last backup goes on working. A backup holds up to 64 MiB of your own files, and
+   * `leftOut` lists the rest of them. It holds no files of others. A new backup does not invalidate earlier ones:
+   * {@link revoke} does.
    * @example
    * const { data, words } = await node.me.backup();
    * await writeFile('ann.hearsay', data, { mode: 0o600 });

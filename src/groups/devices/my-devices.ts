@@ -164,9 +164,9 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * For a restored device: resolves once the device map has an entry that another device wrote after it learnt of this
-   * one, or after a timeout. Being caught up proves less, since no device offers the map to one that it does not know
-   * yet.
+   * For a device restored from a backup: resolves once another device of the user has written to the device map that it
+   * knows this one, or after a timeout. Waiting for anti-entropy to catch up would not do: no device offers the map to
+   * one that it does not know yet, so this one would seem up to date too early.
    */
   async answered(): Promise<void> {
     const { our, clock } = this.#port;
@@ -183,8 +183,8 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * Merges statements about the user's devices that a friend returns. Only a friend may make this node verify
-   * signatures.
+   * Merges membership statements about the user's own devices that this device had missed, and that a friend has sent.
+   * Strangers are ignored, so that they cannot make this node verify signatures.
    */
   async onMissingStatements(peer: PeerId, data: unknown): Promise<void> {
     if (!this.#port.pals.targets().includes(peer)) return;
@@ -263,7 +263,10 @@ export class MyDevices implements OwnDevices {
     await this.#map.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
   }
 
-  /** See {@link Me.remove}. */
+  /**
+   * Removes a lost device of the user from all groups and from the pals, for `node.me.remove`.
+   * @returns the groups in which it is still a member
+   */
   async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
     const { our, pals } = this.#port;
     if (lost === our || !this.inside.includes(lost))
@@ -319,8 +322,9 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * The delay before a retry. It is constant until each of the user's devices has had its turn to act, and then
-   * doubles: by then the cause must be a failure, such as a full disk.
+   * The delay before a reconciliation is retried. The user's devices act one after another, one for each retry, so the
+   * delay is constant for as many retries as there are devices. Then it doubles: by then the cause must be a failure,
+   * such as a full disk.
    */
   get #pauseMs(): number {
     return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);

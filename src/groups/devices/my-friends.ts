@@ -32,7 +32,10 @@ export interface OwnDeviceState {
   groups(): readonly string[];
   /** The signed device list for friends. */
   deviceList(): SignedDeviceList;
-  /** `false` while the device list has a removal that is still being written, and `inside` does not reflect it yet. */
+  /**
+   * `false` while the removal of one of the user's devices is still being written to disk. The signed device list then
+   * has the removal already, but this snapshot's list of current devices does not reflect it yet.
+   */
   readonly isCurrent: boolean;
 }
 
@@ -110,8 +113,8 @@ export class MyFriends {
       }),
     ]);
     await this.#map.write(writes.entries, writes.agreed);
-    // Subscribe to changes of pals only after the first reconciliation, or this device would tell the user's other
-    // devices to add a friend whom it still had to drop.
+    // Publish local changes of pals only after the first reconciliation. Before that, this device may still have a
+    // friend whom the user has dropped elsewhere, and would tell the other devices to add that friend again.
     this.#changes ??= this.#follow();
     for (const peer of this.#links) this.#sendDeviceList(peer);
   }
@@ -135,8 +138,8 @@ export class MyFriends {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // Clear only the tombstones that are in the device map now, so that one that arrives during the write below stays
-    // in force.
+    // The friend and these labels stay, so the tombstones that record their removal are cleared. Collect only those
+    // that are in the device map now, so that one that arrives during the write below stays in force.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -149,9 +152,10 @@ export class MyFriends {
   }
 
   /**
-   * The ids whose tombstones in the device map apply to this friend's device: its own, and that of the device whose
-   * labels it inherited. Its own tombstones do not apply while a device of the user runs release 9ff840f, which cannot
-   * clear one, and so could never add that friend or label again.
+   * The ids under which the device map may have tombstones (records that the user dropped a friend or a label) that
+   * apply to this device of a friend: its own id, and that of the device whose labels it inherited. Its own id is left
+   * out while a device of the user runs release 9ff840f, which cannot clear a tombstone, and so could never add that
+   * friend or label again.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -193,8 +197,9 @@ export class MyFriends {
         if (isFriend === (type === 'meet')) return;
         const { entries, agreed } =
           type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
-        // If the write fails, note a dropped friend locally. `reconcile` would record a new friend anyway, but would
-        // take a dropped one for an addition by another device.
+        // If the write to the device map fails, record locally that the friend was dropped. Otherwise the next
+        // reconciliation would find the friend in the map, and add them again. An added friend needs no such record:
+        // the reconciliation writes it to the map anyway.
         const forLater = type === 'part' ? { [DROPPED + peer]: cause === undefined ? [] : [cause] } : {};
         this.#map
           .write(entries, agreed)
@@ -214,7 +219,8 @@ export class MyFriends {
     const { pals, peers, place } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
     // A friend acts on a lost device only when it first learns of the loss. So send nothing while a removal is being
-    // written, when the list of groups in `covered` could still be wrong.
+    // written: the accompanying list of groups, from which the user's own devices remove the lost one, could still be
+    // wrong.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
     // A user with one device sends no list, unless a backup was revoked: the friend must not accept a device that is
@@ -234,8 +240,9 @@ export class MyFriends {
 }
 
 /**
- * The writes to the device map for a peer that has become a friend on this device. Only the user's own action clears
- * tombstones of its labels.
+ * The writes to the device map for a peer that has become a friend on this device. Tombstones, which record that the
+ * user took a label off this friend, are cleared only if the user added the friend, and not after an automatic
+ * addition.
  */
 function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): Writes {
   const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
@@ -246,8 +253,9 @@ function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): 
 }
 
 /**
- * The writes to the device map for a peer that is no friend any more. If the friend reported that device as lost, no
- * tombstone is written, so the friend's devices that inherited its labels stay.
+ * The writes to the device map for a peer that is no friend any more. If the user dropped the peer, they include a
+ * tombstone, which also drops the friend's devices that inherited their labels from it. If the friend merely reported
+ * the peer as a lost device, they do not, so those other devices stay.
  */
 function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };

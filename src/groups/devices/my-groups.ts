@@ -1,6 +1,7 @@
 /**
- * Reconciles this device's groups with the device map: joins those that another device listed, hides those that one
- * left, admits the user's devices to each, and shares read marks, receipts and mutes.
+ * Reconciles this device's groups with the device map, which the user's devices replicate. It joins the groups that
+ * another device has listed there, hides those that another device has left, admits the user's devices to each group,
+ * and shares read marks, receipts and mutes.
  */
 import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
@@ -36,7 +37,7 @@ export interface DeviceGroupView {
   readonly members: MembershipLog;
   /** The user's current devices, without backup keys. */
   readonly inside: readonly PeerId[];
-  /** Requests another {@link MyGroups.reconcile}. */
+  /** Requests another reconciliation of this device's groups with those of the user's other devices. */
   changed(): void;
 }
 
@@ -48,14 +49,15 @@ export interface OpenedGroup {
 }
 
 /**
- * How long to wait for the members of a group before merging a local private group of the same name into it, in ms: as
- * long as a newcomer waits for the history.
+ * Two devices of the user may each have created a group of the same name, and the two are merged only if nobody else is
+ * in them. This is how long to wait for the other group's member list, in ms: as long as a newcomer waits for the
+ * history.
  */
 const VISIT_MS = 5_000;
 
 /**
- * The key in the device map that is set beside {@link leftKey} if a device left a group only to merge it into another,
- * believing that nobody but the user was in it.
+ * The key in the device map that says why a device left a group: only to merge it into another group, believing that
+ * nobody but the user was in it. It is set together with the key that records the leaving ({@link leftKey}).
  */
 export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
 
@@ -71,7 +73,10 @@ export class MyGroups {
   readonly #port: MyGroupsPort;
   readonly #map: DeviceMap;
   readonly #devices: DeviceGroupView;
-  /** Ids of groups that were open since the user's devices last changed. If the app closes one, it stays closed. */
+  /**
+   * Ids of the groups that have been open at some time since the user's devices last changed. The reconciliation does
+   * not open these again, so a group that the app closes stays closed.
+   */
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<DeviceGroup>();
   /** The reasons of each group's latest warnings, which `reconcile` would otherwise repeat. */
@@ -103,7 +108,10 @@ export class MyGroups {
     return [...new Set([...noted, ...this.#here.keys()])];
   }
 
-  /** The groups in the device map that this device is not in, and that `device` may be in. */
+  /**
+   * The user's groups, according to the device map, that this device is not in, but of which the given other device may
+   * be a member.
+   */
   elsewhere(device: PeerId): readonly GroupEntry[] {
     const here = this.#here;
     const all = [...groupEntries(this.#map)];
@@ -126,20 +134,26 @@ export class MyGroups {
     return all;
   }
 
-  /** Admits devices to a group at the user's request, so also devices that were removed before. */
+  /**
+   * Admits devices to a group at the user's explicit request. Unlike the automatic admission, this includes devices
+   * that were removed from the group before.
+   */
   async admitTo(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
     // If a device is still missing, the next `reconcile` admits it, or reports why it cannot.
     await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
   }
 
-  /** Removes lost devices from a group, together with the devices that only they vouch for. */
+  /**
+   * Removes lost devices from a group, together with any device that they added there as the user's own, and that the
+   * user's other devices do not know.
+   */
   async removeFrom(group: DeviceGroup, id: string, lost: readonly PeerId[]): Promise<void> {
     const unseen = this.#map.backupGrantsOf(lost, id);
     await group.command((core) => {
       const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
-      // If no device is removable, try all, so that the refusal says why.
+      // If this device may remove none of them, attempt it anyway, so that the core refuses and gives the reason.
       if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
     });
   }
@@ -186,8 +200,9 @@ export class MyGroups {
   }
 
   /**
-   * Reconciles the list of groups.
-   * @returns whether this device is in all groups
+   * Reconciles this device's list of groups with the one in the device map: joins the groups that it lacks, and lists
+   * those that the map lacks.
+   * @returns whether this device is now in all of the user's groups
    */
   async #reconcileList(retries: number): Promise<boolean> {
     const { our, directory, running } = this.#port;
@@ -205,8 +220,9 @@ export class MyGroups {
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // These groups were joined automatically. Mark them as known, or `#reconcileLeft` would take them for a return by
-    // the user, and clear a `left/` entry that came meanwhile.
+    // These groups were joined automatically, so record them as groups that this device already had. Otherwise the next
+    // step would conclude that the user had rejoined them, and would clear any record that the user has left one
+    // meanwhile.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
@@ -234,12 +250,15 @@ export class MyGroups {
     return hasAll && upgraded.every(({ status }) => status === 'fulfilled');
   }
 
-  /** Hides the groups that the user left on another device, and clears the `left/` entries of those joined again. */
+  /**
+   * Hides the groups that the user left on another device. For a group that the user has rejoined on this device, it
+   * clears the device map's record that this device left.
+   */
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
     const here = this.#here;
-    // Only a group that is new since the last reconciliation was joined again. One that this device is about to leave
-    // also has a `left/` entry, which must stay.
+    // A group counts as rejoined only if it is new since the last reconciliation. The device map also records as left a
+    // group that this device is still about to leave, and that record must stay.
     const again = [...here.keys()].filter((id) => this.#had?.has(id) === false && this.#hasLeft(id, our));
     await this.#forgetLeft(again);
     this.#had = new Set(here.keys());
@@ -260,14 +279,19 @@ export class MyGroups {
     const saved = this.#port.directory.groups.get(group.name);
     if (saved === undefined) return;
     const id = idOfGroup(saved);
-    // If this fails, the group stays hidden on the other devices, and `reconcile` tries again.
+    // Clear the record that this device left the group. If that fails, the user's other devices go on hiding the group
+    // until the next reconciliation tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
     const { members } = group.shell!.members;
     const out = this.#devices.inside.filter((one) => members.get(one)?.isIn === false && !this.#hasLeft(id, one));
     await this.admitTo(group, out);
   }
 
-  /** Joins a group that another device is in. @returns `false` if it has to wait */
+  /**
+   * Joins a group that another device of the user is in.
+   * @returns `false` if a local group has the same name, and the other device first gets a chance to merge its group
+   *   into that one
+   */
   async #join(
     { name, person, replaces, ...credentials }: GroupEntry,
     taken: Set<string>,
@@ -279,7 +303,7 @@ export class MyGroups {
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
-      // The user may have accepted a link to the group meanwhile.
+      // The user may have joined the group by an invite link meanwhile.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group, DEFAULT_RETENTION)).release();
@@ -297,9 +321,9 @@ export class MyGroups {
   }
 
   /**
-   * Whether the local group of that name may be merged into `other`. The same line of code may have made a group on two
-   * devices. Both groups must be private (only the user was ever in them), unless the user chose to copy this very
-   * group.
+   * Whether the local group of that name may be merged into `other`, a group from another device of the user. An app
+   * that calls `node.group(name)` on two devices before they sync creates two such groups. Both must be private (only
+   * the user was ever in them), unless the user explicitly chose to copy the local group into `other`.
    */
   async #mayReplace(
     name: string,
@@ -311,8 +335,9 @@ export class MyGroups {
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
     if (!this.#isPrivate(local.shell!) || !this.#devices.members.members.has(other.creator)) return 'no';
-    // Tie-break, so that only one side yields: if the local group wins, the other device replaces its group with it. A
-    // group with roles never yields to one without.
+    // Two devices each have a private group of this name, and only one may give its group up. The lower group id wins,
+    // except that a group with roles always beats one without. If the local group wins, wait for the other device to
+    // merge its own.
     const isFirst = this.#map.isPublished(groupKey(ours, same)) && idOfGroup(other) > ours;
     if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
@@ -357,7 +382,8 @@ export class MyGroups {
 
   /**
    * Reconciles the user's devices in one group, and the user's read marks, receipts and mutes there.
-   * @returns `false` if something waits for another device
+   * @returns `false` if the work is incomplete, as when another device of the user is due to admit a missing device
+   *   first
    */
   async #reconcileGroup(group: DeviceGroup, id: string, retries: number): Promise<boolean> {
     const { our } = this.#port;
@@ -378,8 +404,8 @@ export class MyGroups {
   }
 
   /**
-   * Makes the user's devices rejoin a group that they left to merge it into another, believing it private, if the user
-   * has invited somebody to it meanwhile.
+   * Undoes a mistaken merge. Other devices of the user may have left this group to merge it into another, believing
+   * that only the user was in it. If the user has invited somebody to it meanwhile, this makes them rejoin.
    */
   async #recallMerged(shell: GroupShell, id: string): Promise<void> {
     const merged = this.#devices.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
@@ -388,7 +414,10 @@ export class MyGroups {
     if (!isBroughtAlong || !this.#isOnlyOurs(shell)) await this.#forgetLeft([id], merged);
   }
 
-  /** Makes the user's devices in a group match the device group. One device is enough for that, so they take turns. */
+  /**
+   * Admits and removes devices so that a group has exactly the user's current devices. One device is enough to admit
+   * the others, so the devices act in a fixed order: each waits one more retry than the device before it.
+   */
   async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell!;
@@ -403,7 +432,7 @@ export class MyGroups {
     }
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
-    // A lost device is removed at once, without waiting for this device's turn.
+    // A lost device is removed at once. Only admissions wait for another of the user's devices to act first.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));

@@ -11,7 +11,7 @@ import { withDependentDevices } from './device-differences.ts';
 
 export interface RevocationPort {
   readonly our: PeerId;
-  /** The device group's handle. `id` is its group id. */
+  /** The handle of the hidden group of the user's devices. The next field is that group's id. */
   readonly handle: DeviceGroup;
   readonly id: string;
   readonly map: DeviceMap;
@@ -40,7 +40,10 @@ export class Revocation {
     this.#port = port;
   }
 
-  /** Lists a new backup of this device in the device map. No other device can see its grants before it is restored. */
+  /**
+   * Lists a new backup of this device in the device map, with the ids of its spare key's grants. The user's other
+   * devices need those ids to revoke the backup, since the grants themselves are published only when it is restored.
+   */
   async recordBackup(grants: BackupGrants, atMs: number): Promise<void> {
     const { our, map, id } = this.#port;
     const ours = [...this.#entries].filter(([, { by, grants: known }]) => by === our && known !== undefined);
@@ -53,7 +56,9 @@ export class Revocation {
     await map.write({ ...Object.fromEntries(kept), [BACKUP + our]: grants, [BACKUPS + grants[id]]: made });
   }
 
-  /** See {@link Me.backups}. */
+  /**
+   * The backups of all the user's devices that still work, each with the device that made it, for `node.me.backups`.
+   */
   get backups(): readonly (SavedBackup & { readonly by: PeerId })[] {
     const { handle, map, id: deviceGroupId, nameOf } = this.#port;
     const { members } = handle.shell!;
@@ -70,7 +75,8 @@ export class Revocation {
   }
 
   /**
-   * The device map's entries for this device's backups that still work, for the device group that it is about to join.
+   * The device map's entries for this device's backups that still work. When this device is linked to other devices, it
+   * carries these entries over to their map.
    */
   get backupEntries(): Readonly<Record<string, unknown>> {
     const { our, map } = this.#port;
@@ -79,14 +85,17 @@ export class Revocation {
     return { ...Object.fromEntries(all), [BACKUP + our]: map.get(BACKUP + our) ?? null };
   }
 
-  /** Writes the {@link backupEntries} from before this device was linked. */
+  /**
+   * Writes to the device map the entries for the backups that this device made before it was linked to the user's other
+   * devices.
+   */
   adopt(entries: Readonly<Record<string, unknown>>): Promise<void> {
     return this.#port.map.write(entries);
   }
 
   /**
-   * All backups in the device map. Releases up to data format 5 listed only the last backup of each device, without a
-   * time.
+   * All backups in the device map. Older releases (up to version 5 of the on-disk data format) listed only the last
+   * backup of each device, without a time.
    */
   get #entries(): ReadonlyMap<string, BackupEntry> {
     const { map, id } = this.#port;
@@ -96,7 +105,10 @@ export class Revocation {
     return new Map([...last, ...map.all<BackupEntry>(BACKUPS)]);
   }
 
-  /** See {@link Me.revoke}. */
+  /**
+   * Revokes a backup in all of the user's groups, for `node.me.revoke`.
+   * @returns the groups in which it still works
+   */
   async revoke(id: string): Promise<readonly StillThere[]> {
     const { handle, groups } = this.#port;
     const maker = this.backups.find((backup) => backup.id === id)?.by;
@@ -134,8 +146,8 @@ export class Revocation {
     const grant = grants?.[id];
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
-    // The backup's grant cannot be revoked if it is unknown. Only a restore publishes a backup's grants, and the device
-    // map no longer lists those of this backup.
+    // A backup cannot be revoked without the ids of its grants. The grants are published only at a restore, which has
+    // not happened, and the backup is so old that the device map no longer lists their ids.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
     if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
     // Rotate the group key even if the backup has no grant here: a group that is newer than the backup has its secret
@@ -150,7 +162,10 @@ export class Revocation {
       );
   }
 
-  /** See {@link Me.remove}. */
+  /**
+   * Removes a lost device from the hidden group of the user's devices, and from all other groups, for `node.me.remove`.
+   * @returns the groups in which it is still a member
+   */
   async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
     const { handle, map, groups, id } = this.#port;
     const all = await groups.openAll();
@@ -166,8 +181,8 @@ export class Revocation {
       // The lost device's map entries stop counting, so this device writes the needed ones again as its own.
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, map.backupGrantsOf([lost], id));
-      // Write each kind of entry separately and tolerate failure: a thief may have filled the device map, and that must
-      // not stop the removal.
+      // Rewrite the lost device's entries in the device map one kind at a time, and tolerate failure: a thief may have
+      // filled the map, and that must not stop the removal.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
     });

@@ -22,12 +22,15 @@ import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
 
 export interface SignedDeviceList {
   readonly creator: PeerId;
-  /** The hash in the device group's signing context. It does not reveal the topic. */
+  /**
+   * The hash that names the hidden group of the user's devices in the signatures of its statements, so that a friend
+   * can verify them. It does not reveal that group's topic.
+   */
   readonly name: Uint8Array;
   readonly statements: readonly Uint8Array[];
 }
 
-/** A friend's saved device list, with the result of its evaluation. */
+/** A friend's saved device list, with the current and the removed devices that follow from its statements. */
 export interface KnownDevices extends SignedDeviceList {
   readonly inside: readonly PeerId[];
   readonly removed: readonly PeerId[];
@@ -40,8 +43,8 @@ const NAME_BYTES = 32;
  */
 const MAX_STATEMENTS = 128;
 /**
- * The most groups that a friend can list in `covered`: groups from which the friend's own devices remove a lost device
- * (our choice: 13 KiB).
+ * A friend who reports a lost device lists the groups from which the friend's own devices will remove it. This is the
+ * most groups in that list (our choice: 13 KiB).
  */
 export const MAX_COVERED = 1_024;
 
@@ -71,9 +74,9 @@ export function signedDeviceList(group: GroupCredentials, statements: readonly U
 }
 
 /**
- * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only changes
- * since the last list apply, so the user can drop one of them. The list of a blocked person, friend or not, is saved,
- * too, so that the block covers all their devices.
+ * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only the changes
+ * since the last list apply, so a device that the user has dropped is not added again. The list of a blocked person,
+ * friend or not, is saved, too, so that the block covers all their devices.
  * @param learn called before pals change, since all devices of a friend count as one person
  * @param remove ends the access of newly lost devices to this node's groups
  * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is neither a friend nor
@@ -97,7 +100,8 @@ export async function receiveDeviceList(
   const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
   // A stranger must not make this node verify signatures.
   if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
-  // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
+  // Refuse a second, unrelated list from a device that is in a friend's known list. Otherwise a stolen device could
+  // start a new list as its founder, and so escape its removal.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
   const known = devicesIn(peer, shown, before);
@@ -130,7 +134,8 @@ async function changeDevices(
 ): Promise<void> {
   const targets = new Set(pals.targets());
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
-  // Drop first, so that a lost device goes even if the list of pals has no room for new ones.
+  // Drop the friend's lost devices before adding new ones, so that a lost device goes even if the additions fail
+  // because the list of pals is full.
   for (const device of lost.filter((one) => targets.has(one))) {
     noteCause(pals, device, 'lost');
     await PalsHandle.drop(pals, device);
@@ -158,7 +163,10 @@ export function returnMissing(
   if (missing.some(isRemoval)) peers.poke(peer, place, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 
-/** The validly signed statements about the user's devices among those that {@link returnMissing} has sent. */
+/**
+ * Takes the statements about the user's own devices that a friend has sent because this device had missed them, and
+ * returns those with valid signatures.
+ */
 export function returnedStatements(group: GroupCredentials, data: unknown): readonly Uint8Array[] {
   const statements = shape.shape.statements.safeParse(data).data ?? [];
   return statements.filter((signed) => hasValidSignature([contextOf(group)], signed));
@@ -192,8 +200,8 @@ function devicesIn(
     (member) => member.person === person && !members.isSpare(member.device),
   );
   if (!members.isIn(peer)) return undefined;
-  // A device that was listed before also counts as removed if its grant stopped counting, because a removal of the
-  // grant's signer does not keep that grant.
+  // A device that was listed before also counts as removed if its grant has stopped counting. That happens when the
+  // device that admitted it is removed by a statement that does not preserve this grant.
   const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.members.has(one));
   return {
     creator,

@@ -1,7 +1,8 @@
 /**
- * Replicates the user's blocks and app configs across their devices. Each device saves the merged registers of
- * `trust-settings-crdt.ts`, and copies them to the device map under the same keys. So a setting outlives its entry in
- * the map, and the device that wrote it. Apps read their registers when they start, and after each change.
+ * Replicates the user's blocked peers and app configs across the user's devices, as the CRDT registers of
+ * `trust-settings-crdt.ts`. Each device saves the merged registers locally, and also copies them to the device map
+ * under the same keys. So a setting outlives both its entry in the map and the device that wrote it. Apps read their
+ * registers when they start, and after each change.
  */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -32,18 +33,27 @@ export interface MyTrustPort {
   save(key: string, value: unknown): Promise<void>;
   /** The device map and the current devices. `undefined` while there is no device group. */
   devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
-  /** Called when apps have to read their settings and warnings again. */
+  /**
+   * Called when apps have to read again their replicated settings, and the warnings about devices that lack those
+   * settings.
+   */
   trustChanged(): void;
 }
 
-/** Blocks and app configs as versioned registers, by their keys in the device map. */
+/**
+ * The user's blocked peers and app configs as versioned registers, by their keys in the map that the user's devices
+ * replicate.
+ */
 export type AllTrust = Readonly<Record<string, Registers>>;
 
-/** Blocks are sharded into 256 entries by the first byte of the id, so that a change rewrites few of them. */
+/**
+ * The key prefix of the list of blocked peers. The list is sharded into 256 entries by the first byte of the peer id,
+ * so that a change rewrites little of it.
+ */
 const BLOCKS = `${TRUST}blocked/`;
 /**
- * The most unblocked peers that one shard of the blocks remembers (our choice: 4,096 over all shards). A device that
- * missed an older unblocking brings the block back.
+ * The most tombstones of unblocked peers in one shard of the list of blocked peers (our choice: 4,096 over all shards).
+ * Once a tombstone is dropped, a device that missed that unblocking blocks the peer again.
  */
 const MAX_UNBLOCKED = 16;
 /** The pause after a failure, such as a full disk or map, in ms (our choice). */
@@ -73,14 +83,18 @@ export class TrustSettingsSync {
     this.#stale = new Set(port.store.agents.filter(mayBeApp));
   }
 
-  /** Warnings that every app under `withGossip` raises as events. */
+  /**
+   * Warnings that another device of the user lacks or ignores the user's blocked peers or app configs. Every app under
+   * `withGossip` raises them as events.
+   */
   get warnings(): readonly AgentEvent[] {
     return this.#warnings;
   }
 
   /**
-   * Schedules a reconciliation, after a change of the device map, of a block, or of the config of the app with that
-   * name.
+   * Schedules a reconciliation of the trust settings.
+   * @param what the peers that the user has blocked or unblocked, or the name of the app whose config has changed.
+   *   Absent after a change of the map that the user's devices replicate
    */
   changed(what?: BlockChange | string): void {
     if (typeof what === 'string') this.#stale.add(what);
@@ -94,8 +108,9 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Merges the blocks and configs from all sources, and resolves once this device has applied and saved them.
-   * @param given registers that the other device sent when it linked this one
+   * Merges this device's blocked peers and app configs with those that the user's devices replicate, and resolves once
+   * this device has applied and saved the result.
+   * @param given further registers to merge, which an existing device sent when it linked this one
    * @throws HearsayError if the write to disk fails
    */
   reconciled(given?: unknown): Promise<void> {
@@ -153,7 +168,11 @@ export class TrustSettingsSync {
     }
   }
 
-  /** Applies and saves merged registers. Blocks take effect first, or a crash would look like the user's unblocking. */
+  /**
+   * Applies and saves the merged trust settings. Peers are blocked before the registers are saved. In the other order,
+   * a crash in between would leave a saved block that is not in force, which looks as if the user had unblocked the
+   * peer.
+   */
   async #apply(all: AllTrust): Promise<void> {
     const { our, pals, invites, save, trustChanged } = this.#port;
     const blocked = new Set<string>(pals.blocked());
@@ -176,7 +195,10 @@ export class TrustSettingsSync {
     await Promise.all(news.filter(([key]) => key.startsWith(BLOCKS)).map((entry) => save(...entry)));
   }
 
-  /** Reads the configs of the apps in `#stale` from the node's database, because an app need not be running. */
+  /**
+   * Reads the configs of the apps whose config may have changed. They come from the node's database, because an app
+   * need not be running.
+   */
   async #configs(): Promise<AllTrust> {
     const { our, store } = this.#port;
     const apps = [...this.#stale];
@@ -192,8 +214,9 @@ export class TrustSettingsSync {
   }
 
   /**
-   * The shards of the block list in which the user has blocked or unblocked somebody since they were saved, with new
-   * versions for those registers.
+   * Compares the peers that are blocked now with the saved registers of the sharded block list.
+   * @returns the shards in which the user has blocked or unblocked somebody, with new versions for those peers'
+   *   registers
    */
   #blocks(): AllTrust {
     const { our, pals, clock } = this.#port;
@@ -233,8 +256,8 @@ export class TrustSettingsSync {
 }
 
 /**
- * Merges all copies of one app's config, or of one shard of the blocks. It skips malformed registers, so a broken
- * device cannot stop the others.
+ * Merges all copies of one app's config, or of one shard of the list of blocked peers. It skips malformed registers, so
+ * a broken device cannot stop the others.
  */
 function mergedAt(key: string, copies: readonly unknown[]): Registers {
   const isBlocks = key.startsWith(BLOCKS);

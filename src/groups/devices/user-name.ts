@@ -1,6 +1,6 @@
 /**
- * Saves the user's name. The app gives a name at each start, and the name can change while the node runs. A changed
- * name stays until the app gives a different one than before.
+ * Saves the user's name. The app passes a name at each start, and the user can be renamed while the node runs. Such a
+ * rename survives restarts, until the app itself starts to pass a different name.
  */
 import { isPersonName } from '../../marks/name-validation.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';

@@ -14,7 +14,10 @@ export interface BackedUpApp {
   readonly saved: readonly (readonly [string, Uint8Array])[];
   /** Each timer's wire, and its due time in ms since 1970. */
   readonly timers: readonly (readonly [string, number])[];
-  /** The seen-set, oldest first: each rumor's id, and the byte that `packSeen` makes. */
+  /**
+   * The seen-set, oldest first: each rumor's id, followed by one byte with its hops and whether it was delivered and
+   * forwarded.
+   */
   readonly seen: Uint8Array;
 }
 
@@ -40,7 +43,10 @@ export async function readApps(store: Store, our: PeerId, pause: PauseApp): Prom
   return apps;
 }
 
-/** An app that last ran under release 9ff840f has no marker. It is recognised by having gossiped, or by its config. */
+/**
+ * Whether a saved agent is one of the user's apps. `node.run` marks apps in the database, but release 9ff840f did not,
+ * so an unmarked agent also counts if it has gossiped, or has a gossip config.
+ */
 async function isApp(store: Store, name: string): Promise<boolean> {
   if (await isMarked(store, name)) return true;
   const state = await store.readAgent(name);
@@ -67,8 +73,8 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
     const isHandled = (dataIn(value) as { readonly delivered?: unknown } | undefined)?.delivered === true;
     if (isHandled) all.push({ id, hops: 0, delivered: true, relayed: false });
   }
-  // Save the version of each config setting. Otherwise the restored device would take a setting without a version for
-  // one that it made itself.
+  // Save the CRDT version of each setting in the gossip config. The restored device would treat a setting without a
+  // version as a choice that it had made itself.
   const versions = versionsOf(choicesIn((key) => dataIn(saved.get(key)), our));
   if (saved.has(CONFIG_PATH)) saved.set(VERSIONS_KEY, encodePayload(versions));
   const seen = new Uint8Array(all.length * SEEN_BYTES);
@@ -100,8 +106,9 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
 }
 
 /**
- * Preserves the local calls of a logged object during a restore. The backup's segments (batches of logged calls)
- * replace the local ones, so local calls that the backup lacks are saved as single values.
+ * Preserves this node's calls on a logged object when a backup is restored over it. Logged calls are saved in batches,
+ * and the backup's batches overwrite the local ones. So each local call that the backup lacks is saved again as a value
+ * of its own.
  */
 async function unpackedCalls(
   store: Store,

@@ -34,7 +34,10 @@ export interface NodeOnDisk {
   readonly store: Store;
   readonly identity: Identity;
   readonly limits: NodeLimits;
-  /** The directory that has the files of the node's groups. `undefined` if its database came without one. */
+  /**
+   * The directory that has the files of the node's groups. `undefined` if the app gave the node a database, and no
+   * directory.
+   */
   readonly dir?: string | undefined;
   /** If the node runs: its own addresses, and those at which it would dial a peer. */
   readonly peers?: {
@@ -63,9 +66,10 @@ export interface BackupContent {
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
   /**
-   * The blocks and app configs that `node.me` replicates between the user's devices, as versioned registers. They are
-   * not in `saved`, since release 9ff840f would restore them without the blocks, which looks like unblocking after an
-   * update.
+   * The blocked peers and app configs that `node.me` replicates between the user's devices, as versioned registers.
+   * They have a field of their own, which release 9ff840f ignores. Among the other saved values, that release would
+   * restore the registers without blocking anybody, and after an update it would seem that the user had unblocked those
+   * peers.
    */
   readonly trust?: EncodedValues | undefined;
 }
@@ -104,7 +108,8 @@ const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_
 
 /**
  * Encodes a backup's content. Release 9ff840f would run a v3 group as v2, and leaving the group out would lose it
- * silently. So content with such a group has a form that makes that release ask for an update.
+ * silently. So content with such a group is wrapped in an envelope that this old release cannot read, which makes it
+ * ask for an update.
  */
 export function payloadOf(all: BackupContent): Uint8Array {
   const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
@@ -123,7 +128,7 @@ export function contentOf(payload: Uint8Array): BackupContent | undefined {
 /** The agents that save lists of groups: `groups`, and `node.me` for the device group, which no app sees. */
 export const GROUP_LISTS: readonly string[] = [GROUPS, ME];
 
-/** The groups in one of the {@link GROUP_LISTS}, by their storage keys there. */
+/** The groups among the saved values of an agent that lists groups (`groups` or `node.me`), by their storage keys. */
 export function groupsIn(list: EncodedValues = {}): readonly (readonly [key: string, group: SavedGroup])[] {
   return Object.entries(list).flatMap(([key, value]) => {
     const group = dataIn(value);
@@ -174,13 +179,13 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
 }
 
 /**
- * The address book for a backup, with this device in it. It has to be useful in a year, and signed address records last
- * only two days. So friends' addresses are saved as addresses that were dialled successfully, which need no signature:
- * a dialler checks the peer id anyway.
- * @param members of the user's groups. Their addresses are saved likewise, or a restored device that reaches no friend
- *   would refuse the private ones. That is limited to IP addresses that this node would dial itself, since a name may
- *   lead to any private network
- * @param reader the device that will use the book
+ * Builds the address book for a backup, with this device in it. A backup has to be useful in a year, and signed address
+ * records last only two days. So friends' addresses are saved as if they had been dialled successfully. Such addresses
+ * need no signature, since a dialler checks the peer id anyway.
+ * @param members the members of the user's groups. Their addresses are saved in the same way, or a restored device that
+ *   reaches no friend would refuse to dial their private addresses. That is limited to IP addresses that this node
+ *   would dial itself, since a host name may lead to any private network
+ * @param reader the device that will use the address book
  */
 export async function readAddressBook(
   { store, identity, limits, peers, nowMs }: NodeOnDisk,
@@ -200,7 +205,8 @@ export async function readAddressBook(
   const places = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
-  // Without the hints, which no signature covers and the book has not filtered.
+  // The empty list excludes address hints: those are unsigned, and have not passed the address book's filter for
+  // private addresses.
   const ofMembers = members.map(
     (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
   );

@@ -53,8 +53,8 @@ export interface Backup {
 
 export interface MadeBackup extends Required<Backup> {
   /**
-   * The ids of the spare key's grants, by group id. No member has seen them, so a removal of this device has to list
-   * their ids in its `keeps`, or the backup stops working, too.
+   * The ids of the grants of the backup's spare key, by group id. No member has seen these grants, so a removal of this
+   * device has to list them as statements that still count (`keeps`), or the backup stops working, too.
    */
   readonly unseen: BackupGrants;
 }
@@ -106,7 +106,9 @@ export async function makeBackup(
   return { words, data, leftOut, unseen: said };
 }
 
-/** The devices that are members of a group that an app sees. */
+/**
+ * The devices that are members of any of the user's groups, not counting the hidden group of the user's own devices.
+ */
 function devicesIn(saved: BackupContent['saved'], our: PeerId): readonly PeerId[] {
   const devices = groupsIn(saved[GROUPS]).flatMap(([, group]) => {
     const statements = (dataIn(saved[topicOf(group)]?.[MEMBERSHIP_LOG_KEY]) ?? []) as readonly Uint8Array[];
@@ -120,7 +122,7 @@ async function loadRules(saved: BackupContent['saved']): Promise<void> {
   for (const [, group] of GROUP_LISTS.flatMap((list) => groupsIn(saved[list]))) await protocolOf(group).load?.();
 }
 
-/** The groups that an app sees, in the form that the backup of files needs. */
+/** The user's groups, except the hidden group of the user's own devices, in the form that the backup of files needs. */
 function onDisk(saved: BackupContent['saved'], our: PeerId): readonly GroupOnDisk[] {
   return groupsIn(saved[GROUPS]).map(([key, credentials]) => ({
     name: key.slice(GROUP.length),
@@ -168,8 +170,9 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
 }
 
 /**
- * Admits a device to all saved groups, and drops the values that belong to the previous device alone.
- * @returns the new values and, by group id, the id of the grant that `by` signed
+ * Admits a device to all groups in these saved values, by grants that `by` signs. It drops the values that are valid
+ * only on the device that saved them, such as its next sequence number.
+ * @returns the new values and, by group id, the id of each new grant
  */
 function withDevice(
   saved: BackupContent['saved'],
