@@ -25,7 +25,7 @@ export function viewOf(value: unknown): Uint8Array | undefined {
   return isBuffer ? new Uint8Array(value as ArrayBuffer) : undefined;
 }
 
-/** The error for an invalid source. It names the kind of the value, and never its content. */
+/** The error for a value that cannot be attached as a file. It names the value's type, and never its content. */
 export function badSource(value: unknown): HearsayError {
   const kind = value === null || value === undefined ? value : Object.prototype.toString.call(value).slice(8, -1);
   return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', rule: KINDS, value: kind });

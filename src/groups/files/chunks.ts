@@ -1,10 +1,16 @@
-/** The chunking of files: chunks of 256 KiB, each with its SHA-256. A file's content address fixes both. Sans-I/O. */
+/**
+ * The chunking of files: chunks of 256 KiB, each with its SHA-256. A file's content address is the hash of that list of
+ * hashes, plus the file's size, so every chunk can be verified against it. Sans-I/O.
+ */
 import { sizeOf } from './attachment.ts';
 
 /** The size of a chunk (our choice: the hashes of 4 GiB take half a MiB, and a crash costs a few chunks). */
 export const CHUNK_BYTES: number = 256 * 1024;
 export const HASH_BYTES = 32;
-/** The chunk index of a file's hash list, which counts as the chunk before the first one. */
+/**
+ * The chunk index that stands for a file's hash list: the SHA-256 of each of its chunks. The list is transferred like a
+ * chunk that comes before the first one.
+ */
 export const HASHES = -1;
 
 /** A byte range within one chunk of a file. */

@@ -63,7 +63,10 @@ interface PendingRequest extends ChunkRange {
   readonly peer: PeerId;
   readonly attempt: Attempt;
   readonly atMs: number;
-  /** The bytes that the member had delivered when the request was sent. */
+  /**
+   * The total bytes received from the member when this request was sent, from which the response yields a bandwidth
+   * sample.
+   */
   readonly bytesBefore: number;
   /** When the last piece of the response arrived. */
   heardMs: number | undefined;
@@ -75,7 +78,10 @@ class Download {
   /** The state of the hash list, and then of each chunk. */
   readonly #states: Uint8Array;
   readonly attempts: Map<number, Attempt[]> = new Map();
-  /** For each excluded member, the time from which it may be asked again. */
+  /**
+   * For each member that is excluded from this download, as after refusing a request, the time from which it may be
+   * asked again.
+   */
   readonly #without = new Map<PeerId, number>();
   readonly sources: Set<PeerId> = new Set();
   /** Members that said that they lack the file, or that sent a corrupt chunk. */
@@ -177,7 +183,11 @@ export class DownloadScheduler {
     this.#port = port;
   }
 
-  /** Starts a download. @param here the chunks that are on disk, including {@link HASHES} */
+  /**
+   * Starts a download.
+   * @param here the indexes of the chunks that are already on disk, including {@link HASHES} for the list of chunk
+   *   hashes
+   */
   begin(file: string, here: readonly number[], nowMs: number): void {
     this.#files.set(file, new Download(file, here));
     if (this.#awaited.has(file)) this.hurry(file);

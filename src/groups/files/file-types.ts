@@ -49,7 +49,7 @@ export interface GroupFile extends Attachment {
    * @param options.from the byte offset at which to start. The bytes before it load later
    */
   stream(options?: { readonly from?: number }): ReadableStream<Uint8Array>;
-  /** Stops loading. The loaded chunks stay. A file that loads automatically resumes after a restart. */
+  /** Stops the file's download. The chunks downloaded so far stay. An automatic download resumes after a restart. */
   stop(): void;
   /**
    * Deletes the file on this device, to free its room. Asking for it loads it again, if somebody else has it.
@@ -69,7 +69,10 @@ export interface BulkTransferPort {
 
 /** The services of a node that the files of its groups use. */
 export interface FilesContext {
-  /** The node's directory, below which it stores files. `undefined` if its database came without one. */
+  /**
+   * The node's directory, below which it stores files. `undefined` if the app gave the node a database, and no
+   * directory.
+   */
   readonly dir: string | undefined;
   readonly parcels: BulkTransferPort;
 }

@@ -48,8 +48,8 @@ const KEEPERS_RETRY_MS = 60_000;
 /** The most bytes that are read from disk for one member at a time: the largest request window of a correct member. */
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
 /**
- * The most files whose latest attachment is remembered in `#attached` (our choice: more than a user picks before
- * sending).
+ * The most recently attached files that are remembered, so that the take-back of an older message does not delete them
+ * before they are sent (our choice: more than a user picks before sending).
  */
 const MAX_ATTACHED = 1_024;
 
@@ -87,11 +87,13 @@ export class Files {
   /** The bytes that are being read from disk for each member. */
   readonly #servingBytes = new Map<PeerId, number>();
   /**
-   * For each file attached since the start, the encryption key of its latest attachment. It tells a file that was
-   * attached again from one that was taken back.
+   * For each file attached since the node started, the encryption key of its latest attachment. Each attachment has a
+   * new key, so this shows whether a file was attached again after the message that is being taken back.
    */
   readonly #attached = new Map<string, string>();
-  /** Rejects each call of `take` that is still reading its source. */
+  /**
+   * The `reject` functions of the imports of files that are still reading the app's data, so that `close` can end them.
+   */
   readonly #taking = new Set<(error: Error) => void>();
   /** The file whose download finished or began last. It is never evicted, however large it is. */
   #newest = '';
@@ -99,7 +101,10 @@ export class Files {
   #isFull = false;
   readonly #deleting = new Set<string>();
   #isClosed = false;
-  /** An upper bound on the bytes of others' files, so that they are counted only when the quota may be exceeded. */
+  /**
+   * An upper bound on the total size of the files that others have sent. The exact sum is computed only when this bound
+   * exceeds the quota.
+   */
   #takenBytes: number;
   #cancelTick: (() => void) | undefined;
 
@@ -114,7 +119,7 @@ export class Files {
     });
   }
 
-  /** See `Group.attach`. */
+  /** Stores a file for the public `Group.attach`, and returns its attachment, with a new encryption key. */
   async attach(source: FileSource, given: Partial<Record<'name' | 'type', string | undefined>>): Promise<Attachment> {
     const file = await this.take(source);
     const { name, type } = typeof source === 'string' ? aboutPath(source) : (source as Partial<File>);
@@ -137,8 +142,8 @@ export class Files {
   /** Stores content as a file of this device. @returns its content address */
   async take(source: FileSource): Promise<string> {
     if (this.#isClosed) throw closed();
-    // A stream may pause for ever, so `close` rejects this promise, and does not wait for the file store to finish
-    // reading.
+    // The app's stream may pause for ever. So `close` rejects this promise directly, instead of waiting for the file
+    // store to read the stream to its end.
     const file = await new Promise<string>((resolve, reject) => {
       this.#taking.add(reject);
       void this.#store
@@ -158,9 +163,9 @@ export class Files {
   }
 
   /**
-   * Whether the user still needs a file that a take-back would delete: it was attached again for a future message, or
-   * this device attached it and only others took it back.
-   * @param keys of the attachments that were taken back
+   * Whether the user still needs a file that a take-back would delete. That is so if the file was attached again for a
+   * future message, or if this device attached it and only other people's messages with it were taken back.
+   * @param keys the encryption keys of the attachments that were taken back
    */
   isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
     const key = this.#attached.get(file);
@@ -236,12 +241,15 @@ export class Files {
     return this.isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
   }
 
-  /** See `GroupFile.blob`. */
+  /** Downloads the file if it is incomplete, and returns it as a `Blob`, for the public `GroupFile.blob`. */
   async blob(file: string, type: string, signal?: AbortSignal): Promise<Blob> {
     return (await this.whole(file, signal)).blob(file, type).catch(notRead);
   }
 
-  /** See `GroupFile.url`. */
+  /**
+   * Returns a URL for the file, for the public `GroupFile.url`. Audio and video stream through the service worker if
+   * there is one. Otherwise it waits for the whole file.
+   */
   async url(file: string, type: string, signal?: AbortSignal): Promise<string> {
     signal?.throwIfAborted();
     const isVideo = /^(audio|video)/.test(type);
@@ -285,8 +293,8 @@ export class Files {
     const request = readChunkRequest(payload);
     if (request === undefined || !this.#port.isMember(from)) return answer('forbidden');
     const { file, chunk, at, bytes, number, form, key } = request;
-    // Each transfer begins with the hash list, so the file is checked then. If the disk fails, the read below does,
-    // too.
+    // Each download starts by requesting the list of chunk hashes, so that is the moment to check that the file is
+    // intact on disk. A disk error can be ignored here, since the read below fails, too.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
     if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
@@ -298,7 +306,7 @@ export class Files {
       if (found === undefined) return answer(LACKS);
       const [sealedAs, sealed] = await seal(form, key, found);
       giveBack(found.buffer);
-      // The acknowledgement shares a frame with the transfer that follows.
+      // Acknowledge the request only now, so that the acknowledgement shares a network frame with the chunk's data.
       answer();
       this.#port.parcels.send(from, number, sealedAs, sealed);
     } catch {
@@ -364,12 +372,12 @@ export class Files {
     return load;
   }
 
-  // Downloads.
+  // The methods below run the downloads.
 
   async #begin(load: Load): Promise<void> {
     const { file } = load;
     const found = this.#store.files.has(file) ? await this.#store.find(file) : undefined;
-    // The file may have been stopped or attached meanwhile.
+    // During the lookup, the download may have been stopped, or completed because the user attached the same file.
     if (this.#loads.get(file) !== load) return;
     load.hashes = found?.hashes;
     load.keepersMs = monotonicMs() + KEEPERS_MS;
@@ -465,7 +473,8 @@ export class Files {
       if (this.#loads.has(file)) this.#leaveOut(file);
       await this.#store.remove(file);
     }
-    // Downloads that have just begun may not be in the file store's list yet.
+    // Recompute the upper bound on the size of others' files. Running downloads are added in full, since one that has
+    // just begun may not be in the file store's list yet.
     this.#takenBytes =
       bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
   }
@@ -512,7 +521,8 @@ export class Files {
         this.#port.warn('bad-file', 'sent something else than the file', from);
         return this.#scheduler.bad(file, chunk, from, monotonicMs());
       }
-      // The file may have been stopped or attached while the chunk was hashed.
+      // While the chunk was hashed, the download may have been stopped, or completed because the user attached the same
+      // file.
       if (this.#loads.get(file) === load) await this.#writeChunk(load, chunk, pieces);
     } catch (cause) {
       this.#fail(file, cause);
@@ -533,7 +543,10 @@ export class Files {
   }
 }
 
-/** Responses take less than 1 ms, and the wall clock may be set, so downloads use a monotonic clock. */
+/**
+ * The clock for downloads. The wall clock is unsuitable: it may be set, and is too coarse for responses that take less
+ * than 1 ms.
+ */
 function monotonicMs(): number {
   return performance.now();
 }

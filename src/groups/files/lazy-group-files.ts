@@ -20,14 +20,23 @@ import { sourceOf } from './attach-source.ts';
 /** A file to delete, because its messages were taken back. */
 export interface Erasure {
   readonly file: string;
-  /** The encryption keys of the file's attachments in the taken-back messages. */
+  /**
+   * The encryption keys under which the taken-back messages had attached this file. Each attachment has a key of its
+   * own.
+   */
   readonly keys: readonly string[];
-  /** True if this user took one of the messages back. Otherwise, a file that this device attached stays. */
+  /**
+   * True if one of the taken-back messages was this user's. If all were other people's, and this device has attached
+   * the file itself, the file is not deleted.
+   */
   readonly isOurs: boolean;
 }
 
 export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
-  /** The node's directory, below which it stores files. `undefined` if its database came without one. */
+  /**
+   * The node's directory, below which it stores files. `undefined` if the app gave the node a database, and no
+   * directory.
+   */
   readonly dir: string | undefined;
   /** The name of the group's folder or database. */
   readonly group: string;
@@ -79,7 +88,8 @@ export class LazyGroupFiles {
   use({ keep, ...limits }: FilesLimits): void {
     this.#limits = { ...this.#limits, ...(keep !== undefined && { quota: keep }), ...limits };
     this.#mayResume = true;
-    // The group's messages, which show whether it has files, are loaded a microtask later.
+    // Resume the downloads a microtask later, once the group's messages are loaded: they show whether the group has any
+    // files.
     void Promise.resolve().then(() => this.peersChanged());
   }
 
@@ -92,12 +102,16 @@ export class LazyGroupFiles {
       if (value !== undefined && typeof value !== 'string')
         throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
     const checked = sourceOf(source);
-    // A reopened group has its own index of the folder, and would never see a file that this object adds.
+    // Refuse once the group has closed. If the app has reopened it, the new instance has its own index of the folder,
+    // and would never see a file that this old instance adds.
     if (this.hasEnded) throw closed();
     return (await this.#open()).attach(checked, { name, type });
   }
 
-  /** Serves `Group.file`. @throws HearsayError `HEARSAY_BAD_DATA` */
+  /**
+   * Returns the object through which an app reads an attached file, for the public `Group.file`.
+   * @throws HearsayError `HEARSAY_BAD_DATA`
+   */
   file(data: Attachment): GroupFile {
     const attachment = attachmentOf(data);
     if (attachment === undefined)
@@ -169,7 +183,10 @@ export class LazyGroupFiles {
     return mayLoad || files.isWhole(file) ? files.blob(file, '') : undefined;
   }
 
-  /** Stores a file from another group. @param isWanted checked before and after, since a take-back may intervene */
+  /**
+   * Stores a copy of a file from another group.
+   * @param isWanted checked before and after the write, since the file's message may be taken back meanwhile
+   */
   async take(blob: Blob, isWanted: () => boolean): Promise<void> {
     if (this.#isClosed || !isWanted()) return;
     const files = await this.#open();
@@ -195,7 +212,7 @@ export class LazyGroupFiles {
     if (this.#port.dir === undefined || this.#isClosed) return;
     const erasures = this.#port.erasures();
     if (erasures.files.length === 0) return erasures.done();
-    // Opening the files also runs the deletions.
+    // If the file store is not open yet, opening it is enough: that deletes the files of taken-back messages, too.
     const erased = this.#files?.then((files) => this.#erase(files)) ?? this.#open();
     erased.catch((cause: unknown) => this.#warnNotErased(cause));
   }

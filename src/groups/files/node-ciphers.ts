@@ -33,7 +33,8 @@ export function openAes(
   if (left < 0) return Promise.resolve(undefined);
   const decipher = createDecipheriv(AES, key, nonce);
   const [opened, tag]: [Uint8Array[], Uint8Array[]] = [[], []];
-  // The sender may have split the transfer anywhere, also within the tag.
+  // Separate the ciphertext from the authentication tag that follows it. The pieces may be split anywhere, even within
+  // the tag.
   for (const piece of pieces) {
     opened.push(decipher.update(piece.subarray(0, left)));
     tag.push(piece.subarray(left));

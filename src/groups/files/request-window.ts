@@ -21,7 +21,10 @@ const REQUESTS_PER_WINDOW = 4;
 const FIRST_WINDOW: number = REQUESTS_PER_WINDOW * MIN_REQUEST_BYTES;
 /** The smallest window has two requests, or the link would idle between them. */
 const MIN_WINDOW: number = 2 * MIN_REQUEST_BYTES;
-/** The largest window, in bytes. A crash may lose that much of a download (our choice: half a percent of a video). */
+/**
+ * The largest window of requested bytes. A crash may lose that much of a download (our choice: about half a percent of
+ * a typical video).
+ */
 const MAX_WINDOW: number = REQUESTS_PER_WINDOW * MAX_REQUEST_BYTES;
 /**
  * The largest window on a relayed link. Such links start fast, and are then throttled to 128 KiB a second, at which a
@@ -54,8 +57,8 @@ export class RequestWindow {
   #before: Best = this.#now;
   #sinceMs = -Infinity;
   /**
-   * Whether a queue has ever formed on the link, which ends slow start, and whether the last response was delayed by
-   * one.
+   * `#isFull`: a queue has formed on the link at some time, which ends slow start. `#isLate`: a queue delayed the last
+   * response.
    */
   #isFull = false;
   #isLate = false;

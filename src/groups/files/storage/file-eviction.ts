@@ -4,7 +4,10 @@ import { sizeOf } from '../attachment.ts';
 
 /** The metadata of a file on this device. */
 export interface StoredFile {
-  /** The id of the person who sent the file, or {@link US}, or {@link SOMEBODY}. */
+  /**
+   * The id of the person who sent the file. It is the placeholder {@link US} if this device attached the file, and
+   * {@link SOMEBODY} if no message names it.
+   */
   readonly by: string;
   /** When the file arrived, in ms since 1970. */
   readonly atMs: number;

@@ -17,13 +17,19 @@ export interface FileStore {
    * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`
    */
   add(source: FileSource): Promise<string>;
-  /** Inspects a partial file. @returns its hash list, and the indexes of the chunks that are intact */
+  /**
+   * Inspects a partly downloaded file.
+   * @returns the list of its chunks' hashes, and the indexes of the chunks that are intact
+   */
   find(file: string): Promise<{ readonly hashes: Uint8Array; readonly chunks: readonly number[] } | undefined>;
   /** Creates a partial file from its hash list. */
   begin(file: string, by: string, hashes: Uint8Array): Promise<void>;
   /** Resolves once {@link read} finds the chunk. */
   write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void>;
-  /** @returns `undefined` if the range is not stored. The buffer may come from a pool: give it back after use */
+  /**
+   * Reads a byte range of one chunk. The result's buffer may come from the buffer pool, so give it back after use.
+   * @returns `undefined` if the range is not stored
+   */
   read(file: string, chunk: number, at: number, bytes: number): Promise<Uint8Array | undefined>;
   /** Marks a file as whole, once all chunks are written. Resolves when it is durable. */
   finish(file: string): Promise<void>;

@@ -1,10 +1,10 @@
 /**
- * Stores a group's files in a folder, in Node. `<file>` has the plain content, and `<file>.part` the sender and the
- * hash list. The latter is renamed to `<file>.whole` once the content is durable. So after a crash each chunk of a
- * partial file is verified again, and a power cut leaves no corrupt file.
+ * Stores a group's files in a folder, in Node. `<file>` has the plain content. `<file>.part` has the sender's id and
+ * the hashes of the chunks, and is renamed to `<file>.whole` once the content is durable. So after a crash each chunk
+ * of a partial file is verified again, and a power cut leaves no corrupt file.
  *
- * Apps get the path of a whole file, so it is read-only, and its modification time is rounded down to a full hour. A
- * file with another time was written to since, and is hashed again before it is used.
+ * Apps get the path of a complete file, and could change it. So the file is read-only, and its modification time is
+ * rounded down to a full hour. A file with another time was written to since, and is hashed again before it is used.
  */
 import { chmodSync, openAsBlob, readSync, utimesSync, writevSync } from 'node:fs';
 import {
@@ -57,7 +57,10 @@ const TYPES: Readonly<Record<string, string>> = {
   webm: 'video/webm',
   webp: 'image/webp',
 };
-/** The name prefix of temporary files, which are being attached. */
+/**
+ * The name prefix of the temporary file that holds content while the app attaches it, until its content address is
+ * known.
+ */
 const NEW = 'new-';
 /** The most open file handles: a few for downloads, and a few for members' requests. */
 const MAX_OPEN = 8;
@@ -97,8 +100,9 @@ export function aboutPath(path: string): { readonly name: string; readonly type:
 }
 
 /**
+ * Opens the folder that has a group's files, and lists them.
  * @param group names the folder
- * @param isGuest opens it read-only, since the running group may have it open, too
+ * @param isGuest opens it read-only, as for a backup, since the running group may have it open, too
  */
 export async function openFileStore(dir: string, group: string, isGuest: boolean = false): Promise<FileStore> {
   const path = join(dir, 'files', group);
@@ -119,7 +123,8 @@ export async function openFileStore(dir: string, group: string, isGuest: boolean
     const { buffer } = await about.read(new Uint8Array(SENDER_BYTES), 0, SENDER_BYTES, 0);
     const { mtimeMs, size } = await about.stat();
     await about.close();
-    // After a power cut, the hashes may be missing.
+    // Also check the size of the metadata file: after a power cut it may be marked whole, and yet lack the hashes of
+    // the chunks.
     const isWhole = state === 'whole' && size === SENDER_BYTES + lengthOf(file, HASHES);
     files.set(file, { by: readHex(buffer, 0), atMs: mtimeMs, isWhole });
   }
@@ -133,7 +138,10 @@ class Folder implements FileStore {
   readonly #locks = new FileLocks();
   #isClosed = false;
   #added = 0;
-  /** True if the last read or write took longer than {@link SLOW_MS}. */
+  /**
+   * True if the last read or write was slow. The next one then uses the thread pool, instead of a synchronous call that
+   * would block the event loop.
+   */
   #isSlow = false;
 
   constructor(path: string, files: Map<string, StoredFile>) {
@@ -165,7 +173,8 @@ class Folder implements FileStore {
     await this.#check(file);
     const known = this.files.get(file);
     if (known?.isWhole === true) {
-      // The existing content stays untouched, since a change would invalidate its open Blobs.
+      // The same file is here already, so discard the new copy. Replacing the existing one would invalidate any `Blob`
+      // of it that the app holds.
       await rm(this.pathOf(place));
       await writeFile(this.#aboutOf(file), senderOf(US), { flag: 'r+' });
       this.files.set(file, { ...known, by: US });
@@ -201,7 +210,10 @@ class Folder implements FileStore {
     }
   }
 
-  /** Yields all chunks on disk, including holes. They share one buffer, which the next chunk overwrites. */
+  /**
+   * Yields all chunks of a file on disk, including those not yet downloaded, which read as zeros. They share one
+   * buffer, which the next chunk overwrites.
+   */
   async *#chunksIn(place: string): AsyncGenerator<readonly Uint8Array[]> {
     const buffer = new Uint8Array(CHUNK_BYTES);
     for (let chunk = 0; ; chunk += 1) {
@@ -283,8 +295,8 @@ class Folder implements FileStore {
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
     if (before === undefined || before.isWhole) return Promise.resolve();
-    // The file is readable from now on, and a later change of its modification time would invalidate its Blobs. So that
-    // time is set first.
+    // From now on the app can get a `Blob` of the file, which any later change of the modification time would
+    // invalidate. So the file gets its final time, and becomes read-only, first.
     this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
@@ -327,7 +339,8 @@ class Folder implements FileStore {
     if (hasSize && (await this.find(file))?.chunks.length === chunksOf(file)) return this.#protect(file);
     const known = this.files.get(file);
     if (known === undefined) return;
-    // The file becomes partial, and its intact chunks stay.
+    // The file was changed or moved on disk. Mark it as partial, so that the damaged chunks are downloaded again and
+    // the intact ones stay.
     this.files.set(file, { ...known, isWhole: false });
     await this.#letGo(file);
     await this.#makeFolder();
@@ -387,7 +400,7 @@ class Folder implements FileStore {
 
   async #openFile(file: string): Promise<FileHandle> {
     if (this.#isWhole(file)) return open(this.pathOf(file), 'r');
-    // A crash in `finish` leaves a partial file read-only.
+    // Make the partial file writable. It is read-only if a crash came while it was being marked as complete.
     await chmod(this.pathOf(file), MODE).catch(() => undefined);
     return open(this.pathOf(file), 'r+');
   }

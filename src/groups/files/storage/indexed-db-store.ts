@@ -46,12 +46,18 @@ export function paysForData(): boolean {
   return connection?.type === 'cellular' || connection?.saveData === true;
 }
 
-/** A stub for the function of folder-store.ts that derives a name and a media type from a path. A page has no paths. */
+/**
+ * The browser's stub for the function of folder-store.ts that derives a name and a media type from a file's path. A
+ * browser cannot attach files by path.
+ */
 export function aboutPath(_path: string): { readonly name: string; readonly type: string } {
   return { name: '', type: '' };
 }
 
-/** @param group names the database */
+/**
+ * Opens the IndexedDB database that has a group's files, and lists them.
+ * @param group names the database
+ */
 export async function openFileStore(dir: string, group: string, _isGuest?: boolean): Promise<FileStore> {
   const db = new IndexedDbLevel(`${dir}/${group}`, { prefix: 'hearsay-files/' });
   await db.open();
@@ -64,8 +70,8 @@ class PageFiles implements FileStore {
   readonly files: Map<string, StoredFile>;
   readonly #db: IndexedDbLevel;
   /**
-   * Chunks of small files that are not written yet, by file. They are Blobs, which the browser may move from RAM to its
-   * disk.
+   * The downloaded chunks of small files, by file, from which the app reads until they are written to IndexedDB. They
+   * are Blobs, which the browser may move from RAM to its disk.
    */
   readonly #fresh = new Map<string, Map<number, Blob>>();
   readonly #writing = new Map<string, Promise<unknown>[]>();

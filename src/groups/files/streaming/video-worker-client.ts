@@ -4,7 +4,10 @@ import type { VideoResponse, VideoRequest } from './range-request.ts';
 
 /** How long to wait for the service worker's answer, in ms. An app's own worker never answers. */
 const ANSWER_MS = 1_000;
-/** The most files whose URLs stay valid without another call of `videoAddress`. */
+/**
+ * The most audio and video files with a valid streaming URL. Beyond that, the oldest URL stops working until the app
+ * asks for it again.
+ */
 const MAX_VIDEOS = 1_000;
 
 type Read = (offset: number) => Promise<Uint8Array>;
