@@ -53,7 +53,7 @@ export class HistoryView<T> {
     for (const message of messages) this.#new.next(message);
   }
 
-  /** Emits a message with `ephemeral: true`, which enters no list. */
+  /** Emits an ephemeral message on `messages$`, without adding it to the history. */
   showEphemeral(ephemeral: EphemeralMessage, nowMs: number): void {
     const message = this.history.ephemeral(ephemeral, nowMs);
     if (message !== undefined) this.#new.next(message);

@@ -26,14 +26,17 @@ import { hashOfMessage } from '../keys/group-crypto.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
 /**
- * A message that the user wrote alone in a group of the same name, which this joined group has replaced. It waits to be
- * appended to this group's log.
+ * A message that waits to be copied into this group's log. The user wrote it in a private group of the same name, with
+ * no other members, which this joined group has replaced.
  */
 export interface PendingMessage {
   readonly key: string;
   readonly data: unknown;
   readonly at: number;
-  /** See {@link Entry.origin}. */
+  /**
+   * The id of the original message that this one is a copy of. Of several copies with the same origin, the app sees
+   * only one.
+   */
   readonly origin?: string | undefined;
   readonly changes?: Entry['changes'];
   /** The device that last edited the message. */
@@ -65,7 +68,10 @@ export class History<T> {
   #seen: ReadonlySet<string> = new Set();
   #schema: StandardSchemaV1<unknown, T> | undefined;
   #order = new CausalOrder();
-  /** The visible messages in order. Dropped ones stay in it until `#tidy` runs. */
+  /**
+   * The visible messages in order. Dropped messages are only marked at first, and are removed from this list later in
+   * bulk.
+   */
   #list: Stored<T>[] = [];
   #droppedInList = 0;
   /** The cached value of {@link messages}, or `undefined` after a change. */
@@ -77,7 +83,10 @@ export class History<T> {
   );
   /** The highest sequence number that has arrived from each author, whether the app sees that entry or not. */
   readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
-  /** The user's messages that wait to be copied into this group's log, in order. See {@link PendingMessage}. */
+  /**
+   * The user's messages from a private group that this group has replaced, in order, while they wait to be copied into
+   * this group's log.
+   */
   #pending: Stored<T>[] = [];
   readonly #older = new OlderMessages();
   /** Late arrivals that sort among the older messages that are not shown yet. {@link showOlder} lists them. */
@@ -88,7 +97,10 @@ export class History<T> {
    */
   #fromRank: number | undefined;
 
-  /** @param name the display name of this device's user */
+  /**
+   * Creates an empty history.
+   * @param name the display name of this device's user
+   */
   constructor(our: PeerId, name: string, report: (event: GroupEvent) => void) {
     this.#senders = new SenderResolver(our, name);
     this.#report = report;
@@ -113,7 +125,10 @@ export class History<T> {
     return this.messages.filter(({ from }, i) => !from.me && fits(this.#list[i]!.entry));
   }
 
-  /** Whether a message of {@link setPending} has yet to be appended to the log. */
+  /**
+   * Whether any of the user's messages from a private group that this group has replaced has yet to be copied into the
+   * log.
+   */
   get hasPending(): boolean {
     return this.#pending.length > 0;
   }
@@ -153,8 +168,8 @@ export class History<T> {
   }
 
   /**
-   * Loads the entries of a core that has started, or was rebuilt from disk. Those before the visible history are not
-   * decoded until {@link showOlder} needs them.
+   * Loads the entries of a core that has started, or was rebuilt from disk. Entries older than the part of the history
+   * that the app shows are not decoded until it asks for older messages.
    * @returns messages that can be shown for the first time, in order
    */
   restore(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
@@ -162,7 +177,8 @@ export class History<T> {
     const unknown = this.#stored.size === 0 ? entries : entries.filter((entry) => !isKnown(entry));
     this.#count(entries);
     const from = this.#fromRank;
-    // Reading `order` decodes an entry from disk, so no entry is filtered before the app opens the group.
+    // Until the app opens the group, no starting point of the history is set, and no entry is shown. That avoids
+    // reading each entry's timestamp (`order`), which would decode it from disk.
     const shown = from === undefined ? [] : unknown.filter(({ order }) => order >= from);
     this.#older.clear();
     this.#older.add(from === undefined ? unknown : unknown.filter(({ order }) => order < from));
@@ -196,13 +212,14 @@ export class History<T> {
     this.#early = early.filter((stored) => this.#isEarly(stored));
     this.#insert([...taken, ...early.filter((stored) => !this.#isEarly(stored))]);
     this.#refreshCopies(taken.map(({ id }) => id));
-    // The array is renewed even if its content is the same, since `hasOlder` may have changed.
+    // Drop the cached message list even if its content is the same. The app then gets a new array and renders again,
+    // which it must because `hasOlder` may have changed.
     this.#shown = undefined;
   }
 
   /**
-   * Sets the messages that wait to be copied into this group's log. The app has seen them, so each stays visible until
-   * {@link add} brings its entry.
+   * Sets the user's messages from a private group that this group has replaced, which wait to be copied into this
+   * group's log. The app has seen them, so each stays visible until its log entry arrives.
    */
   setPending(pending: readonly PendingMessage[]): void {
     this.#drop(this.#pending.splice(0));
@@ -245,12 +262,16 @@ export class History<T> {
     return firstShown(read.filter(({ message }) => message !== undefined).sort(inOrder));
   }
 
-  /** How an edit or a take-back names a message. `undefined` unless this user wrote the message, and it is visible. */
+  /**
+   * The reference by which an edit or a take-back names this message as its target. `undefined` unless this user wrote
+   * the message, and it is visible.
+   */
   targetOf(id: string): Omit<MessageChange, 'isTakenBack'> | undefined {
     const stored = this.#stored.get(id);
     if (stored?.message?.from.me !== true) return undefined;
     const { number, origin, signed } = stored.entry;
-    // A pending message gets another id when it is appended to the log, so a change names it by its `origin`.
+    // Number 0 marks a message that still waits to be copied from a replaced private group. It gets another id in this
+    // log, so an edit or a take-back names it by the id of its original.
     if (number === 0) return origin === undefined ? undefined : { id: origin };
     return { id, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
   }
@@ -272,8 +293,9 @@ export class History<T> {
     const ours = Object.entries(numbers).filter(([author]) => this.#senders.get(author as PeerId)?.me === true);
     const advances = this.#receipts.add(person.id, Object.fromEntries(ours));
     for (const [author, after, upTo] of advances) {
-      // The range of sequence numbers has gaps, such as the entries of apps, and after a restore it can be far longer
-      // than the history. Then the stored ids are scanned instead.
+      // Find the messages that the receipt newly covers. Its range of sequence numbers has gaps, such as the entries of
+      // apps, and after a restore from a backup it can be far longer than the history. In that case, scan the stored
+      // ids instead of the range.
       const ids =
         upTo - after <= this.#stored.size
           ? Array.from({ length: upTo - after }, (_, i) => idOf(author, after + 1 + i))
@@ -288,8 +310,8 @@ export class History<T> {
     const dropped = entries.flatMap(({ author, number }) => this.#stored.get(idOf(author, number)) ?? []);
     this.#drop(dropped);
     for (const { entry } of dropped) this.#refresh(this.#changes.drop(entry) ?? '');
-    // Once no older messages are left, the app will not call `showOlder`, so the late arrivals that sorted among them
-    // are listed now.
+    // Messages that arrived late, and sort before the visible history, normally appear when the app asks for older
+    // messages. If no older ones are left, the app will not ask, so show these now.
     if (this.#early.length > 0 && !this.hasOlder) this.showOlder(0);
   }
 
@@ -343,7 +365,8 @@ export class History<T> {
     this.#copies.add(entry);
     if (entry.origin !== undefined && this.#senders.get(entry.author)?.me === true)
       stored.isShown ||= this.#pending.some((one) => one.entry.origin === entry.origin);
-    // A message is not emitted again if the app has had it as another copy, or as the original of a fork.
+    // An author may sign a message again, after a fork of the author's log or a merge of groups. Do not emit such a
+    // copy if the app has already had the original, or another copy.
     stored.isShown ||= this.#copies.affectedBy(id, entry).some((other) => {
       const known = this.#stored.get(other);
       return (
@@ -358,15 +381,16 @@ export class History<T> {
     for (let i = 0; i < entries.length; i += 1) {
       const { author, number } = entries[i]!;
       const next = entries[i + 1];
-      // Opening a group passes all stored entries, so for speed only the last of an author's consecutive ones is
-      // compared.
+      // Find each author's highest sequence number. Opening a group passes all stored entries here, so for speed an
+      // entry is skipped if the next one has the same author and a higher number.
       if (next?.author === author && next.number > number) continue;
       if (number > (this.lastNumbers.get(author) ?? 0)) this.lastNumbers.set(author, number);
     }
   }
 
   #refreshCopies(ids: readonly string[]): void {
-    // Another device of this user may have appended a message that is pending here.
+    // Refresh the messages that wait to be copied from a replaced private group: another device of this user may have
+    // just copied one of them into the log.
     if (this.#pending.length > 0) {
       const origins = new Set<string | undefined>(ids.map((id) => this.#stored.get(id)?.entry.origin ?? id));
       for (const { id, entry } of this.#pending) if (origins.has(entry.origin)) this.#refresh(id);
@@ -394,7 +418,10 @@ export class History<T> {
     return read.filter((stored) => !this.#isEarly(stored));
   }
 
-  /** Rebuilds one message after an edit, a take-back, a copy or a receipt for it came or went. */
+  /**
+   * Recomputes how the app sees one message, after something that concerns it was added or dropped: an edit, a
+   * take-back, a receipt, or a duplicate that its author signed again.
+   */
   #refresh(id: string): void {
     const stored = this.#stored.get(id);
     if (stored === undefined) return;
@@ -413,7 +440,8 @@ export class History<T> {
     const { id, entry, isNew, isReported } = stored;
     const { author, data, at, order, seenAt = at } = entry;
     stored.rank = entry.number === 0 ? at : this.#order.rankOf(entry);
-    // Pending messages are visible before this device is admitted, when it is no known sender yet.
+    // Number 0 marks a message of the user that waits to be copied from a replaced private group. It is visible even
+    // before this device is admitted, and so before the device is a known sender.
     const from = this.#senders.get(author) ?? (entry.number === 0 ? this.#senders.self : undefined);
     stored.message = undefined;
     if (from === undefined || !isForReaders(entry)) return false;
@@ -427,8 +455,9 @@ export class History<T> {
     const value = changed ?? this.#validated(data, isReported ? undefined : from.id);
     stored.isReported ||= value === undefined;
     if (value !== undefined)
-      // A clock that was ahead affects the order, but `at` never shows a future date. Under group protocol v1 the rank
-      // is a wall-clock time, corrected by the author's later messages, so it replaces the signed time.
+      // The displayed time `at` is never later than the message's arrival, even if the author's clock was ahead. Under
+      // group protocol v1, the sort key is itself a wall-clock time, corrected by the author's later messages, so it is
+      // shown in place of the signed time.
       stored.message = {
         id,
         from,
@@ -453,7 +482,11 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** If the entry is the appended form of a pending message, drops that message. @returns whether it was */
+  /**
+   * If this log entry is the copy of a message that was waiting to be copied from a replaced private group, drops the
+   * waiting message.
+   * @returns whether it was such a copy
+   */
   #isAwaited({ author, data, origin }: Entry): boolean {
     const isCopy = ({ entry }: Stored<T>, i: number): boolean =>
       origin === undefined ? i === 0 && isSame(entry.data, data) : origin === entry.origin;

@@ -14,7 +14,10 @@ export class OlderMessages {
     this.lines.clear();
   }
 
-  /** @param entries each author's must be sorted by number */
+  /**
+   * Adds messages that are older than the visible history.
+   * @param entries each author's must be sorted by sequence number
+   */
   add(entries: readonly Entry[]): void {
     let [author, line]: [PeerId | undefined, Entry[]] = [undefined, []];
     for (const entry of entries) {
@@ -26,7 +29,10 @@ export class OlderMessages {
     }
   }
 
-  /** Removes and returns the newest message. It decodes only one message of each author. */
+  /**
+   * Removes and returns the newest message. Messages are decoded from disk lazily, and this needs only each author's
+   * last one.
+   */
   takeNewest(rankOf: (entry: Entry) => number): Entry | undefined {
     let [newest, newestRank]: [Entry | undefined, number] = [undefined, -Infinity];
     for (const line of this.lines.values()) {

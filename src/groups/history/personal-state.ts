@@ -27,7 +27,8 @@ type Values = Readonly<Record<string, unknown>>;
 export interface PersonalState {
   readonly read: Marks;
   /**
-   * The read marks at the time when the user joined (`PersonalStore.#baseline`). `null` until this device knows them.
+   * Each author's last sequence number at the time when the user joined. Messages up to there never count as unread.
+   * `null` until this device knows these numbers.
    */
   readonly baseline: Marks | null;
   /** Receipts: by person, the last number that the person has from each of this user's devices. */
@@ -43,8 +44,8 @@ export interface PersonalPort<T> {
 }
 
 /**
- * The database keys of the personal state, among the app's saved values. Data format 5 and earlier have no read marks
- * by author, but one position in the history under `read`.
+ * The database keys of the personal state, among the app's saved values. Older releases (up to version 5 of the on-disk
+ * data format) saved no read marks by author, but one position in the history under `read`.
  */
 const [MARKS, POSITION, GOT, MUTED, MUTES] = ['marks', 'read', 'got', 'muted', 'mutes'] as const;
 const BASELINE = 'baseline';
@@ -134,7 +135,10 @@ export class PersonalStore<T> {
     if (person !== undefined && history.addReceipt(person.id, numbersOf(data))) this.#hasUnsavedReceipts = true;
   }
 
-  /** Saves new receipts. Call it periodically. Members repeat receipts at the next link, so a failure loses nothing. */
+  /**
+   * Saves new delivery receipts. Call it periodically. Members repeat their receipts when they next connect, so a
+   * failure loses nothing.
+   */
   save(): void {
     if (!this.#hasUnsavedReceipts) return;
     this.#hasUnsavedReceipts = false;
@@ -196,8 +200,9 @@ export class PersonalStore<T> {
   }
 
   /**
-   * Mutes or unmutes people. A choice without a version applies only on this device.
-   * @param choose runs inside the commit, since another call may change the mutes first
+   * Mutes or unmutes people.
+   * @param choose returns for each person whether to mute, and a version if the choice applies on all of the user's
+   *   devices. It runs inside the commit, since another call may change the mutes first
    */
   async #setMutes(
     choose: (mutes: PersonalState['mutes']) => readonly (readonly [PeerId, boolean, number | undefined])[],

@@ -7,7 +7,10 @@ import type { Entry } from '../messages/message-log.ts';
 type Sender = Message['from'];
 
 export class SenderResolver {
-  /** This device's user, for messages written before this device was admitted. Its `id` is that of this device. */
+  /**
+   * The sender to show for the user's own messages while this device is not yet admitted to the group. Its `id` is that
+   * of this device.
+   */
   readonly self: Sender;
   #people: ReadonlyMap<PeerId, KnownPerson> = new Map();
   #muted: ReadonlySet<PeerId> = new Set();
@@ -31,7 +34,9 @@ export class SenderResolver {
     }
   }
 
-  /** @returns `undefined` for an unknown device, and for a device of a muted person */
+  /**
+   * The sender to show for a device's messages. `undefined` for an unknown device, and for a device of a muted person.
+   */
   get(device: PeerId): Sender | undefined {
     return this.#byDevice.get(device);
   }

@@ -1,4 +1,7 @@
-/** Edits and take-backs of the user's messages that `history` does not list, or that are in no log yet. */
+/**
+ * Edits and take-backs of those messages of the user that `group.history` does not list because they are too old, or
+ * that still wait to be copied into the log from a replaced private group.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-log.ts';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
@@ -23,8 +26,8 @@ export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, o
 }
 
 /**
- * Builds the edit or take-back of a message of this user that is stored, but too old for `history` under the option
- * `latest`. A take-back may also name a pruned message, by its id alone.
+ * Builds the edit or take-back of a stored message of this user that `group.history` does not list, because the app
+ * asked for only the latest messages. A take-back may also name a message that retention has pruned, by its id alone.
  * @returns `undefined` for any other id, and for a message that is taken back already
  */
 export function changeOutsideHistory(
