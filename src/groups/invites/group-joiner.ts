@@ -52,8 +52,8 @@ export class GroupJoiner {
   }
 
   /**
-   * Asks the inviter for the welcome, which has the group's credentials. An inviter who lacks this device's goodbye
-   * signs no new grant, so the goodbye has to arrive first.
+   * Asks the inviter for the welcome, which has the group's credentials. If this device has left the group before, its
+   * goodbye has to arrive first: an inviter who still takes it for a member signs no new grant.
    */
   async #welcome(inviter: JoinRoute): Promise<GroupWelcome> {
     const { groupId } = inviter;
@@ -68,13 +68,17 @@ export class GroupJoiner {
     throw goodbyePendingError();
   }
 
-  /** Asks for a new grant, because the inviter took this device for a member and receives its goodbye only now. */
+  /**
+   * Rejoins a group that this device had left. At the first request, the inviter lacked its goodbye, took it for a
+   * member, and signed no grant. So this waits until the goodbye is delivered, and asks again.
+   */
   async #return(handle: AnyHandle, inviter: JoinRoute, isRead: () => boolean): Promise<void> {
     await (await handle.departures()).isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
     if (!handle.shell!.members.hasLeft) return;
-    // Forget the invite. Otherwise its link would open the group from now on, without asking the inviter.
+    // The rejoin has failed, so forget that this invite was used. Otherwise a retry with the same link would only open
+    // the saved group, without asking the inviter for a grant.
     await this.#directory.change(handle.name, { invite: undefined });
     throw goodbyePendingError();
   }
@@ -87,7 +91,8 @@ export class GroupJoiner {
 
   /**
    * Saves and opens the group whose credentials the inviter has sent.
-   * @param wasHere whether a group had the name `as` when the user chose it
+   * @param as the local name that the app chose for the group, if any
+   * @param wasHere whether a local group already had that name when the app chose it
    */
   async #enter(
     welcome: GroupWelcome,
@@ -100,12 +105,14 @@ export class GroupJoiner {
     const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
     if (known !== undefined) {
       await this.#directory.change(known, { invite, ...asHost, isAwaited: true });
-      // A device that was out has missed any upgrade, and its new grant is only in the upgraded topic.
+      // A device that rejoins has missed any protocol upgrade since it left, and its new grant exists only in the
+      // upgraded topic.
       await this.#running.upgrade(known, versionOf(welcome));
       return this.#running.open(known, keep, false);
     }
-    // The user agreed to share only a group that had the name `as` at the time of the call, or that this device
-    // created. A private group that another of the user's devices has brought here since must not be copied.
+    // Joining under a chosen name (`as`) copies the user's private group of that name into the joined group. The user
+    // agreed to that only for a group that had the name at the time of the call, or that this device created. One that
+    // another of the user's devices has synced here since must not be copied.
     if (as !== undefined)
       await this.#expectFreeName(as, wasHere || this.#directory.groups.get(as)?.creator === this.#port.our);
     const name = as ?? (await this.#freeName(welcome.name));
@@ -157,13 +164,14 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // Another device of the user may have written in the group while this one was offline, so a group with such a
-    // device counts as written in.
+    // Treat the group as having content if it has another device of the user, which may have written in it while this
+    // one was offline.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 
   /**
-   * Appends a number to a name that is taken. Inviters of earlier releases tell the name only once the link is used up.
+   * Finds a free local name for a joined group, by appending a number if the name is taken. Failing instead would waste
+   * the invite: inviters of earlier releases reveal the group's name only once the invite link is used up.
    */
   async #freeName(name: string): Promise<string> {
     let [free, number] = [name, 1];

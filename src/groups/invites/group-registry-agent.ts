@@ -48,17 +48,17 @@ export interface PeerContact {
 
 /** The saved record of a group. Its storage key contains the group's local name. */
 export interface SavedGroup extends GroupCredentials {
-  /** The id of this device's person in the group, if that is another device's id. */
+  /** The user's id in the group, which is the id of the user's first device there. Absent if that is this device. */
   readonly person?: PeerId;
   /** The invite that admitted this device, as the hash of its token. */
   readonly invite?: string;
-  /** The member who admitted this device without becoming its friend. */
+  /** The member who admitted this device by an invite that, unlike the default, does not make the two friends. */
   readonly guestOf?: PeerContact;
   /** The maker of the any-member invite link, if another member admitted this device on the maker's behalf. */
   readonly invitedBy?: PeerContact;
   /**
-   * The group that this one replaces: itself under the previous protocol version, or one in which the user wrote alone.
-   * The field is deleted once nobody needs that group.
+   * The group that this one replaces: the same group under the previous protocol version, or a private group of the
+   * same name that had only the user. The field is deleted once nobody needs the replaced group.
    */
   readonly before?: Predecessor;
   /** `true` if the user left the group on another device, and `false` once they have opened it here since. */
@@ -90,7 +90,10 @@ export function withPreviousVersions(group: SavedGroup | Predecessor): Predecess
 export interface SavedPendingLeave {
   readonly group: SavedGroup;
   readonly sinceMs: number;
-  /** True if there are {@link MAX_PENDING_LEAVES} newer pending leaves, so this group's data are to be deleted. */
+  /**
+   * True if this device gives up delivering its goodbye and deletes the group's data, because too many groups that it
+   * left later are waiting to deliver theirs ({@link MAX_PENDING_LEAVES}).
+   */
   readonly isGivenUp: boolean;
 }
 
@@ -101,11 +104,17 @@ export type GroupChange = { readonly [Field in keyof SavedGroup]?: SavedGroup[Fi
 export interface InvitedTo {
   /** The inviter's local name for the group. */
   readonly name: string;
-  /** The group id: see {@link idOfGroup}. */
+  /**
+   * The group id: a hash that stays the same across protocol upgrades, and reveals neither the group's secret nor its
+   * topic.
+   */
   readonly id: string;
 }
 
-/** The answer that admits a newcomer: the credentials, a suggested name for the group, and the newcomer's person. */
+/**
+ * The answer that admits a newcomer: the group's credentials, a suggested name for the group, and the id of the person
+ * that the newcomer's device belongs to in the group.
+ */
 export interface GroupWelcome extends GroupCredentials {
   readonly name: string;
   readonly person: PeerId;
@@ -117,7 +126,10 @@ export interface GroupWelcome extends GroupCredentials {
  */
 export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly atMs: number }>>;
 
-/** A peer's answer to an `ask` command: its fact in `said`, or the reason in `refused`. */
+/**
+ * The answer of another peer's `groups` agent to a request at `path`: its data in `said`, or the reason for its refusal
+ * in `refused`.
+ */
 export interface DirectoryAnswer {
   readonly peer: PeerId;
   readonly path: string;
@@ -126,7 +138,10 @@ export interface DirectoryAnswer {
 }
 
 export type DirectoryCommand =
-  /** Subscribes to a path of a peer's `groups` agent until the first answer. `shown` is sent ahead, in a poke. */
+  /**
+   * Asks a peer's `groups` agent a question, by subscribing to a path until the first answer. `shown` has any data that
+   * the peer needs in order to answer, and is sent first, in a poke.
+   */
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
   | { readonly type: 'attempts'; readonly attempts: Attempts }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
@@ -168,8 +183,8 @@ export const PENDING_LEAVE = 'farewell/';
  */
 export const MAX_PENDING_LEAVES = 32;
 /**
- * The prefix of the storage keys of `PastMembership` records. Only the newest `MAX_PASTS` records stay (our choice:
- * each has some hundred bytes).
+ * The prefix of the storage keys of what this device remembers about groups that it has left: its goodbyes and its last
+ * sequence number. Only the newest `MAX_PASTS` records stay (our choice: each has some hundred bytes).
  */
 const PAST = 'past/';
 const MAX_PASTS = 256;
@@ -237,7 +252,8 @@ export function directoryAgent(port: DirectoryPort): Agent {
       const group = to === null ? undefined : groupsIn(saved).get(to);
       if (to === null || group === undefined) return refuse('not-a-member');
       if (`/${asked}` === GROUP_PATH) return fact([], 'group', { name: to, id: idOfGroup(group) } satisfies InvitedTo);
-      // The newcomer has to redeem the token first.
+      // Only a device that has already redeemed the invite, and so is recorded among its users, gets the group's
+      // credentials.
       if (!invite.by.includes(src)) return refuse('bad-invite');
       // A link from before an upgrade can bring a node that does not speak the group's version.
       if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');

@@ -21,13 +21,13 @@ import { keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
 /**
- * How long a member catches up with other members before it honours an invite link, which they may know to have ended,
- * in ms (our choice).
+ * How long a member syncs with the other members before it honours an invite link, in ms (our choice). They may know
+ * that the link was revoked or used up.
  */
 const CATCH_UP_MS = 1_000;
 /**
- * The least time between two waits of {@link CATCH_UP_MS} in one group, in ms: newcomers are served one at a time, so a
- * wait holds up all of them.
+ * The least time between two syncs with a group's other members ahead of an admission, in ms. Newcomers are served one
+ * at a time, so each such wait holds up all of them.
  */
 const CATCH_UP_EVERY_MS = 10_000;
 const SIGNATURE_BYTES = 64;
@@ -49,7 +49,9 @@ export class Admission {
   }
 
   /**
-   * Handles a newcomer's poke: merges what is valid, and ignores the rest. The answer that follows gives the reason.
+   * Handles a newcomer's poke, which carries either a link key's grant, or the signatures that admit the newcomer.
+   * Valid statements are merged into the membership log, and invalid ones are ignored. The newcomer then subscribes for
+   * an answer, which gives the reason for any refusal.
    */
   async receive(from: PeerId, data: unknown): Promise<void> {
     const request = (data ?? {}) as { readonly [Field in keyof LinkRequest]?: unknown };

@@ -19,12 +19,18 @@ import type { PeerContact } from '../group-registry-agent.ts';
 import { bytesOf } from './link-statements.ts';
 
 export interface GroupPart {
-  /** The group id: see `idOfGroup`. */
+  /**
+   * The group id: a hash that stays the same across protocol upgrades, and reveals neither the group's secret nor its
+   * topic.
+   */
   readonly id: string;
   /** The group's protocol version. */
   readonly rules: number;
   readonly places: number;
-  /** The signed grant of the first link key, for members who have not synchronised with the inviter since. */
+  /**
+   * The signed grant of the first link key. The newcomer shows it to members who have not synchronised with the inviter
+   * since the invite was made.
+   */
   readonly grant: Uint8Array;
   readonly isGuest: boolean;
   /** The devices to ask, each with at least one address. */
@@ -40,7 +46,7 @@ export const MAX_CONTACTS = 5;
 const MAX_CONTACT_BYTES = 800;
 /** The most addresses of one contact, as in an address record. */
 const MAX_ADDRESSES = 8;
-/** The most bytes that CBOR adds to an item. */
+/** The most bytes of the CBOR header that precedes each address or id in an invite. */
 const HEAD_BYTES = 3;
 const KEY_DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/2 link key\0');
 
@@ -77,8 +83,8 @@ export function contactsAmong(candidates: readonly PeerContact[]): readonly Peer
 }
 
 /**
- * Encodes the group's part as two fields of the invite. The first member's addresses go into `addresses`, which every
- * invite has, and the rest into `group`.
+ * Encodes what an any-member invite says about the group, as two fields of the invite. The first member's addresses go
+ * into `addresses`, which every invite has, and the rest into `group`.
  */
 export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite, 'addresses' | 'group'> {
   const list = members.map((one, i) => [bytesOf(one.id), ...(i === 0 ? [] : one.addresses)]);

@@ -28,8 +28,8 @@ interface Maintenance {
   /** When {@link LinkIssuer.maintain} last failed for the group. */
   failedMs: number;
   /**
-   * The group's grants, as of the last update of the node's table of invites. That update is skipped while they are the
-   * same object.
+   * The group's list of grants when the node's table of invites was last updated from it. The list is a new object
+   * after each change, so the update is skipped while it is still this one.
    */
   mirrored: unknown;
 }
@@ -67,7 +67,8 @@ export class LinkIssuer {
       const part = { id, rules: handle.protocol.version, places, grant, isGuest: !befriend, members };
       return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
     };
-    // If no member has an address, `write` throws `HEARSAY_NO_ADDRESS`. Provoke that before any link key is granted.
+    // If no member has an address, writing the invite link throws `HEARSAY_NO_ADDRESS`. Provoke that error with a dummy
+    // grant, before any link key is really granted.
     if (members.length === 0) await write(new Uint8Array(0));
     const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
     const invite: SavedInvite = { link, expiresMs, people: places, by: [], group: name, isGuest: !befriend };
@@ -89,7 +90,8 @@ export class LinkIssuer {
   }
 
   /**
-   * Grants all link keys or none. If expired link keys use up the size limits, it ends those first.
+   * Grants all link keys or none. If expired link keys leave no room for more grants in the membership log, it ends
+   * those first.
    * @returns the grant of the first key
    */
   async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: LinkTerms): Promise<Uint8Array> {
@@ -97,8 +99,8 @@ export class LinkIssuer {
     let first!: Uint8Array;
     const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
       if (!membership.isIn) throw refusalOf('not-a-member', handle.name);
-      // The last removal of this device's quota is reserved for leaving, and a link that cannot be withdrawn must not
-      // be made.
+      // A device may sign only a limited number of removals, and the last one is reserved for leaving. Withdrawing an
+      // invite link takes a removal, and a link that cannot be withdrawn must not be made.
       if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
       for (const key of keys) {
         if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
@@ -118,8 +120,8 @@ export class LinkIssuer {
   }
 
   /**
-   * Ends the link keys of the invites that are being revoked. Without a token, it also ends the link keys granted by
-   * the user's other devices.
+   * Ends the link keys of the invites that are being revoked. If the filter names no single invite by its token, it
+   * also ends the link keys granted by the user's other devices.
    */
   async takeBack({ token, group, by }: InviteFilter): Promise<void> {
     const { node, directory, running } = this.#port;
@@ -132,16 +134,16 @@ export class LinkIssuer {
       const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
-      // After a member's removal, end the links that the member used. The removal stands even if this fails: members
-      // refuse such a link anyway, and `maintain` tries again.
+      // After a member's removal, end the invite links that the member used. The removal stands even if this fails:
+      // members refuse such a link anyway, and the routine maintenance of links tries again.
       else await this.#end(handle, () => withRemovedUser(handle.shell!.members, under())).catch(() => undefined);
       await this.#mirror(handle);
     }
   }
 
   /**
-   * Ends link keys after catching up with online members, since ending a key also ends an admission that has not
-   * arrived.
+   * Ends link keys, but first catches up with online members. Ending a key also undoes any admission by that key that
+   * this device has not heard of.
    */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
@@ -162,8 +164,8 @@ export class LinkIssuer {
       core.keepers.run((keeping) => keeping.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
-    // Neighbours have just got a summary with the statements, and have yet to request them. So wait for delivery to
-    // become pending, and then to complete.
+    // Wait until the neighbours have the new statements. So far they have only got an anti-entropy summary, and have
+    // requested nothing, so delivery still looks complete. Wait for it to become pending first, and then to complete.
     const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),
@@ -200,7 +202,10 @@ export class LinkIssuer {
     }
   }
 
-  /** Befriends each user of a link once, and brings the table of invites up to date. */
+  /**
+   * Adds each device that has joined by one of this node's any-member invite links as a pal, once, and brings the
+   * node's table of invites up to date.
+   */
   async #mirror(handle: AnyHandle): Promise<void> {
     const { invites, pals } = this.#port.node;
     const ours = (): readonly SavedInvite[] =>

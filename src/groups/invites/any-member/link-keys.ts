@@ -24,11 +24,14 @@ export type LinkRefusal =
   'unknown-link' | 'inviter-gone' | 'may-not-invite' | 'invite-used' | 'withdrawn' | 'invite-expired';
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** How long after its expiry a link may still be honoured: the clocks of linked nodes differ by at most this much. */
+/**
+ * How long after its expiry an invite link may still be honoured, in ms: the clocks of two nodes that can connect
+ * differ by at most this much.
+ */
 const SKEW_MS: number = DAY_MS;
 /**
- * How long an inviter waits to learn of the uses of an expired link, in ms, before it ends the link's keys (our
- * choice). It ends them sooner if it needs their quota.
+ * How long an inviter waits to learn who has used an expired invite link, in ms, before it ends the link's keys (our
+ * choice). It ends them sooner if it needs their room in the membership log for new grants.
  */
 export const GRACE_MS: number = 14 * DAY_MS;
 
@@ -73,7 +76,10 @@ export function keysOf(members: MembershipLog, link: string): readonly LinkKey[]
   return keysIn(members).filter((key) => key.link === link);
 }
 
-/** Whether a user of the link was removed. That person still holds the link, so it admits nobody else. */
+/**
+ * Whether somebody who joined by this invite link was removed. That person still holds the link, so it must admit
+ * nobody else.
+ */
 function hasRemovedUser(members: MembershipLog, link: string): boolean {
   return keysOf(members, link).some(({ users }) => users.some((device) => members.isRemoved(device)));
 }
@@ -101,15 +107,15 @@ export function offerOf(
 }
 
 /**
- * The link keys, not ended, that this device's person granted. With `orBelow`, all that this device has the authority
- * to end.
+ * The link keys that this device's person granted, and that have not ended.
+ * @param orBelow also includes other people's link keys that this device has the authority to end
  */
 export function keysUnder(members: MembershipLog, our: PeerId, orBelow: boolean): readonly LinkKey[] {
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
   const isAbove = (grant: Grant | undefined): boolean =>
     grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
-  // Before protocol v3, `mayRemove` knows only members and no link keys, so derive the authority from who admitted
-  // whom.
+  // Before group protocol v3, the membership log's own check (`mayRemove`) covers only members, and no link keys.
+  // There, a device may end a key if its person let the key's inviter in, directly or through others.
   const mayEnd = ({ key, grant }: LinkKey): boolean =>
     members.roles === undefined ? isAbove(grant) : members.mayRemove(key);
   return keysIn(members).filter(
@@ -122,9 +128,9 @@ export function withRemovedUser(members: MembershipLog, keys: readonly LinkKey[]
 }
 
 /**
- * The expired link keys among `keys`, which still use up the group's size limits until they are ended. Ending a key
- * also ends an admission by it that the signer has not received, so with `isPatient` a key is only returned
- * {@link GRACE_MS} after its expiry.
+ * The expired link keys among `keys`, which take up room in the membership log until they are ended.
+ * @param isPatient returns a key only after a grace period ({@link GRACE_MS}), since ending it also undoes any
+ *   admission by it that this device has not heard of
  */
 export function expired(keys: readonly LinkKey[], nowMs: number, isPatient: boolean): readonly LinkKey[] {
   return keys.filter(({ expiresMs }) => expiresMs + (isPatient ? GRACE_MS : SKEW_MS) <= nowMs);

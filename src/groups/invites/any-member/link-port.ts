@@ -12,18 +12,19 @@ export interface AnyMemberLinkPort {
 }
 
 /**
- * The poke that a newcomer sends to a member before each subscription for an answer. It has either `grant`, or `key`,
- * `name` and `signatures`.
+ * A newcomer's request to a member, sent as a poke before the newcomer subscribes for the answer. The first request has
+ * the `grant` from the invite link, and asks which link keys are free. The second has `key`, `name` and `signatures`,
+ * and asks for admission by one of them.
  */
 export interface LinkRequest {
   readonly group: string;
-  /** The hash of the link's token. */
+  /** Identifies the invite link, by the hash of its secret token. */
   readonly link: string;
-  /** The signed grant of the first link key, from the link. */
+  /** The signed grant of the first link key, copied from the invite link, for a member who has not received it yet. */
   readonly grant?: Uint8Array;
   /**
-   * The link key that the newcomer has chosen. `name` is the newcomer's name, and `signatures` are the link key's
-   * signatures of its `add` and its goodbye.
+   * The link key that the newcomer has chosen. `name` is the newcomer's name. `signatures` are the link key's
+   * signatures of two statements: the one that admits the newcomer, and the key's own goodbye.
    */
   readonly key?: PeerId;
   readonly name?: string;

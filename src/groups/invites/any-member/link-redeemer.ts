@@ -24,8 +24,8 @@ import { keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
 /**
- * The most invite links for which a node saves the link key and the name of its last attempt to join (our choice: more
- * than somebody tries at a time).
+ * The most invite links for which a node remembers its last attempt to join: the link key that it chose, and the user's
+ * name that it signed (our choice: more than somebody tries at a time).
  */
 const MAX_ATTEMPTS = 16;
 
@@ -66,6 +66,7 @@ export class LinkRedeemer implements JoinRoute {
   readonly #port: AnyMemberLinkPort;
 
   /**
+   * Prepares to join by one any-member invite link.
    * @param invite the parsed link
    * @throws HearsayError `HEARSAY_BAD_INVITE`
    */
@@ -82,7 +83,10 @@ export class LinkRedeemer implements JoinRoute {
     return this.#atAnyMember((member) => this.#ask(member, { grant: this.#part.grant }));
   }
 
-  /** Does nothing: an any-member link is used up by {@link welcome}. */
+  /**
+   * Does nothing. Unlike an ordinary invite, an any-member link has no separate step that redeems it: asking for the
+   * group's credentials ({@link welcome}) uses it up.
+   */
   redeem(): Promise<void> {
     return Promise.resolve();
   }
@@ -101,8 +105,8 @@ export class LinkRedeemer implements JoinRoute {
     const keys = keysFrom(this.#invite.token, this.#part.places);
     const tried = new Set<string>();
     let answer = await this.#ask(member, { grant: this.#part.grant });
-    // Loop, since another newcomer may take the chosen link key first. If a tried key is offered again, the member
-    // could not admit this device.
+    // Try link keys until one admits this device, since another newcomer may take the chosen key first. If the member
+    // offers a key that was already tried, the admission failed for another reason, so give up.
     while (answer.welcome === undefined) {
       const { context, grants } = answer;
       const offered = isBytes(context) && Array.isArray(grants) ? this.#verified(context, grants) : [];
@@ -122,8 +126,9 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * The offered grants that the inviter signed. With a forged grant, a member could make this device sign two goodbyes
-   * for one link key, which would end its admission.
+   * Those of the link key grants offered by a member that the inviter really signed. With a forged grant, a member
+   * could make this device sign a second, different goodbye for a link key that it has used, which would undo this
+   * device's admission.
    */
   #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
     return grants
@@ -133,10 +138,10 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Chooses a link key. Two newcomers who use one key at two members are both out, so the keys are partitioned among
-   * the members that the link names, and a newcomer prefers those of the member it asks. Key 0 is not in the inviter's
-   * share, since other members may know only the grant of key 0, which is in the link. The key of an earlier attempt
-   * comes before all, since that attempt may have worked.
+   * Chooses a link key. If two newcomers use the same key at two members, neither admission counts. So the keys are
+   * partitioned among the members that the invite link names, and a newcomer prefers the share of the member that it
+   * asks. The first key is not in the inviter's share, since its grant is in the invite link, and so may be the only
+   * one that other members know. A key from an earlier attempt has top priority, since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places } = this.#part;
@@ -209,19 +214,20 @@ export class LinkRedeemer implements JoinRoute {
   }
 }
 
-/** Whether this node has failed, so that no other member would help. */
+/** Whether the error is this node's own, such as a failed disk, so that asking another member would not help. */
 function isLocal({ code }: HearsayError): boolean {
   return code === 'HEARSAY_STORE_FAILED' || code === 'HEARSAY_CLOSED';
 }
 
 /**
- * The error for a join that no member has served.
- * @param errors one for each member, in the order in which they came
+ * The error for a join by an any-member link that no member has served.
+ * @param errors the error from each member, earliest first
  */
 function nobodyError(errors: readonly HearsayError[]): HearsayError {
   const refusal = errors.find(({ field, value }) => field === 'link' && value !== 'unreachable');
   const isSilent = ({ code }: HearsayError): boolean => code === 'HEARSAY_UNREACHABLE';
-  // Another network, another password or a wrong clock fails at all members alike, so the first error says it best.
+  // No member refused the invite, and none was merely unreachable. A cause such as a wrong network id, password or
+  // clock fails at all members alike, so the first error explains it best.
   if (refusal === undefined && errors.length > 0 && !errors.some(isSilent)) return errors[0]!;
   const why =
     refusal === undefined

@@ -13,7 +13,7 @@ import { authorOf, bodyOf, shortHash, signed } from '../../keys/group-crypto.ts'
 
 /** The fields that all grants of one link share. */
 export interface LinkTerms {
-  /** The hash of the link's token, in 32 bytes. */
+  /** Identifies the invite link: the hash of its secret token, in 32 bytes. */
   readonly link: Uint8Array;
   readonly expiresMs: number;
 }
@@ -23,11 +23,14 @@ export interface KeyGrant {
   readonly id: string;
   readonly inviter: PeerId;
   readonly key: PeerId;
-  /** {@link LinkTerms.link} in hex. */
+  /** Identifies the invite link: the hash of its secret token, in hex. */
   readonly link: string;
   readonly expiresMs: number;
   readonly count: number;
-  /** Set in v3, where every `add` names a reign, and ids are 32 bytes in place of hex text. */
+  /**
+   * The reign in which the grant was signed. Set only in group protocol v3, where every grant names its reign, and ids
+   * are 32 bytes instead of hex text.
+   */
   readonly reign: Uint8Array | undefined;
   readonly signed: Uint8Array;
 }
@@ -88,15 +91,16 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
   for (let from = 0; from < keys.length; from += step) {
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
-    // Borrow `place` and `count` from a drafted `add`: any statement that this device signed now would have the same.
+    // Every statement names the grant under which its author signs (`place`), and has a Lamport timestamp (`count`).
+    // Take both from an admission that is drafted but never signed: any statement signed now would have the same.
     const [{ place, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [Record<string, unknown>];
     yield { ...ending(some, keeps, isV3), place, count };
   }
 }
 
 /**
- * A removal of link keys, without `place` and `count`.
- * @param keeps the ids of their statements that still count
+ * The body of a statement that removes link keys. The caller adds the signer's grant and the Lamport timestamp.
+ * @param keeps the ids of the statements by those keys that still count, so that the devices they admitted stay
  */
 function ending(keys: readonly KeyGrant[], keeps: readonly string[], isV3: boolean): object {
   const { id, key } = keys[0]!;
