@@ -27,9 +27,10 @@ export interface GroupOptions<T = unknown> {
    */
   readonly latest?: number;
   /**
-   * Files in new messages load by themselves up to `load` bytes, but not over a mobile connection, if the browser says
-   * so. Past `quota` bytes, this device deletes files of others: the oldest of the person who sent most.
-   * @defaultValue 16 MiB and 1 GiB, or less in a browser that has less
+   * Limits for attached files. A file in a new message is downloaded automatically if it has at most `load` bytes,
+   * unless the browser reports a mobile connection. When the files of others exceed `quota` bytes, this device deletes
+   * the oldest ones of the person who sent most.
+   * @defaultValue 16 MiB and 1 GiB, or less in a browser that has less storage
    */
   readonly files?: {
     readonly load?: number;
@@ -295,11 +296,12 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   placesLeft(link: string): number;
   /**
-   * Revokes an invite link that this device made. Nobody else can use it. People who have used it stay in the group.
-   * Without `link`, it ends all links of this device to the group, and those with `anyMember` of your other devices, as
-   * far as this one has heard of them. A link with `anyMember` ends at each member that hears of this, and so does an
-   * admission by it that this device had not heard of.
-   * @throws HearsayError `HEARSAY_BAD_INVITE` for other links, and with `anyMember` as {@link remove} does
+   * Revokes an invite link that this device made, so that nobody else can use it. People who have used it stay in the
+   * group. Without `link`, it revokes all of this device's links to the group, and those `anyMember` links of your
+   * other devices that this one has heard of. An `anyMember` link stops working at each member once that member hears
+   * of the revocation. An admission by such a link that this device had not heard of is undone.
+   * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that this device did not make. For an `anyMember` link, it
+   *   also throws as {@link remove} does
    */
   uninvite(link?: string): Promise<void>;
   /**
@@ -308,26 +310,28 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   mute(person: PeerId, on?: boolean, options?: { readonly everywhere?: boolean }): Promise<void>;
   /**
-   * Removes a person whom you let in, directly or through others, or a lost device of your own that another one let in.
-   * In a group with roles, the owner removes anybody, admins remove members and readers, and only the owner an admin.
-   * It ends all devices and backups of the person, and rotates the key. A link of yours that let them in ends, too.
-   * Messages and invites of the person that this device has not seen stop counting for everybody.
-   * @param id of the person, or one of your own `devices`. With the id of this device, the call is {@link leave}, and
-   *   deletes the group here. With your `id` in `people` on another device, it removes that first device, or leaves
-   *   with all devices if that one is out already
-   * @param options.now With `false`, it refuses while members are offline who may have seen more. By default it goes
-   *   ahead, after the event `unheard`
-   * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default it stays
-   * @throws HearsayError `HEARSAY_REFUSED` for anybody else, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` after 127
-   *   removals (group protocol v3: with 1,024 on record), and with `now: false` `HEARSAY_UNREACHABLE`, whose `value`
-   *   has the names of those members
+   * Removes a person whom you let in, directly or through others, or a lost device of yours that another of your
+   * devices let in. In a group with roles, the owner may remove anybody, and admins may remove members and readers. The
+   * removal covers all devices and backups of the person, and rotates the group key. An invite link of yours that let
+   * the person in is revoked, too. Messages and invites of the person that this device has not seen stop counting for
+   * everybody.
+   * @param id of the person, or of one of your own `devices`. With the id of this device, the call is {@link leave},
+   *   and deletes the group here. Your own `id` in `people` is that of your first device: on another device, passing it
+   *   removes that first device, or leaves with all devices if that one is no longer a member
+   * @param options.now With `false`, the call refuses while members are offline who may have seen more of the person's
+   *   messages. By default it goes ahead, after the event `unheard`
+   * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default the
+   *   friendship stays
+   * @throws HearsayError `HEARSAY_REFUSED` for somebody whom you may not remove, `HEARSAY_NOT_A_MEMBER`,
+   *   `HEARSAY_OVERLOADED` after 127 removals (group protocol v3: with 1,024 on record), and with `now: false`
+   *   `HEARSAY_UNREACHABLE`, whose `value` has the names of the offline members
    */
   remove(id: PeerId, options?: { readonly now?: boolean; readonly unfriend?: boolean | undefined }): Promise<void>;
   /**
-   * Gives a person another role. The owner names and demotes admins. The owner and admins make members readers, and
-   * readers members. A new reader's messages that this device has not seen stop counting for everybody.
-   * @param options.now as for {@link remove}, if offline members may have seen more of a new reader, or a change of
-   *   roles by another device of yours
+   * Gives a person another role. The owner names and demotes admins. The owner and admins can turn a member into a
+   * reader, and back. A new reader's messages that this device has not seen stop counting for everybody.
+   * @param options.now With `false`, the call refuses while members are offline who may have seen more messages of a
+   *   new reader, or a change of roles by another device of yours. By default it goes ahead
    * @throws HearsayError `HEARSAY_NOT_SUPPORTED` in a group of protocol v1 or v2, `HEARSAY_REFUSED` if your role does
    *   not allow it, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`, and with `now: false` `HEARSAY_UNREACHABLE`
    */
@@ -342,8 +346,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
   /** As the owner, makes this person the owner, for good. You become an admin. Throws as {@link setRole} does. */
   handOver(id: PeerId, options?: { readonly now?: boolean }): Promise<void>;
   /**
-   * Proposes you as the owner, for a group whose owner is lost. Your devices follow you at once, and every other user
-   * decides with {@link follow}. Throws as {@link setRole} does.
+   * Proposes you as the owner, for a group whose owner is lost. Your own devices accept the proposal at once, and every
+   * other user can accept it by calling {@link follow}. Throws as {@link setRole} does.
    */
   takeOver(options?: { readonly now?: boolean }): Promise<void>;
   /** The people who are proposed as the owner. Ask your user about each. {@link people$} emits when they change. */
@@ -373,15 +377,15 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   renew(): Promise<void>;
   /**
-   * Leaves for good, with this device, which forgets the group. {@link close} only stops the group until the next
-   * start. If nobody is online, the node delivers the goodbye and your last messages later. When your last device
-   * leaves, your backups lose the group, too.
-   * @param options.everywhere with all your devices and backups, also those that are off. That removes them
-   * @param options.now as for {@link remove}, if other devices are removed or you name a `successor`
+   * Leaves the group for good with this device, which deletes its copy. In contrast, {@link close} only stops the group
+   * until the next start. If nobody is online, the node delivers the goodbye and your last messages later. When your
+   * last device leaves, your backups lose access to the group, too.
+   * @param options.everywhere also removes all your other devices and backups, even those that are switched off
+   * @param options.now as for {@link remove}. It matters if other devices are removed, or you name a `successor`
    * @param options.successor for the owner: the id of the next owner. Without one, the group has no owner once the
    *   owner's last device has left, until somebody calls {@link takeOver}
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is out and others of yours are in.
-   *   With a `successor`, also as {@link handOver} does
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is no longer a member and others of
+   *   yours still are. With a `successor`, it also throws as {@link handOver} does
    */
   leave(options?: {
     readonly everywhere?: boolean;

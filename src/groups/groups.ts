@@ -36,7 +36,8 @@ export type GroupsPort = DirectoryHost & InviterPort & RunningPort;
 /** Options of `node.group`. */
 export interface OpenOptions<T = unknown> extends GroupOptions<T> {
   /**
-   * With `false`, only an existing group opens: the user may just have left the group on another page.
+   * With `false`, only an existing group opens, and none is created. Use it when the user may just have left the group,
+   * for example in another browser tab.
    * @defaultValue true
    */
   readonly create?: boolean;
@@ -132,7 +133,8 @@ export class Groups {
         : undefined;
     port.invites.isBarred = (group) =>
       this.running.handles.some(({ name, shell }) => name === group && shell?.members.roles?.mayInvite === false);
-    // If the code for any-member links cannot be loaded, the next change of the group's people tries again.
+    // Start tracking the use of a group's any-member invite links. If their code cannot be loaded, it is tried again
+    // when the group's members next change.
     const follow = (handle: AnyHandle): unknown =>
       this.#loadLinks().then(
         ({ own }) => own.follow(handle),
@@ -198,8 +200,9 @@ export class Groups {
   }
 
   /**
-   * Callers get a group one event-loop turn apart, and open it anew if an earlier one has closed it by then. React's
-   * StrictMode opens, closes and opens within one turn, and the first caller can only close once it has the group.
+   * Returns an opened group to one caller. Concurrent callers get it one event-loop turn apart, and reopen it if an
+   * earlier caller has closed it by then. React's StrictMode needs that: it opens, closes and opens within one turn,
+   * but its close can only run once the first call has returned the group.
    */
   async #handOut<T>(opened: AnyHandle, create: boolean, options: GroupOptions<T>): Promise<Group<T>> {
     let handle = opened;
