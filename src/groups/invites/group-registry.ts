@@ -36,8 +36,8 @@ export class GroupRegistry {
   #app!: RunningAgent;
   #schema!: DirectoryHost['schema'];
   /**
-   * Names of new groups that are not on disk, which {@link groups} hides. The agent shows them at once, and for a while
-   * after a failed write.
+   * The names of new groups that are not on disk, which the getter `groups` hides. The `groups` agent lists a group in
+   * its state before the write has finished, and for a while after a failed write.
    */
   readonly #unsaved = new Set<string>();
   readonly #changes = new Subject<void>();
@@ -78,7 +78,10 @@ export class GroupRegistry {
     return this.#app.peek('/attempts') as Attempts;
   }
 
-  /** Frees the name of a group that was left, and saves the group among the {@link pendingLeaves}. */
+  /**
+   * Frees the local name of a group that this device has left, and keeps the group on disk until a member has received
+   * this device's goodbye.
+   */
   async savePendingLeave(name: string): Promise<void> {
     await this.command({ type: 'farewell', name });
     this.#changes.next();

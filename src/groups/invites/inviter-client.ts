@@ -42,8 +42,8 @@ export interface JoinRoute {
   /** The id of the group, if the link names it. */
   readonly groupId?: string;
   /**
-   * The fields by which a newcomer without a friend in the group finds members to dial. Read them after
-   * {@link welcome}.
+   * The contact details of the member who admitted this device and of the link's maker, which a newcomer without a
+   * friend in the group needs in order to dial members. Read them after {@link welcome} has returned the admission.
    */
   readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
   /**
@@ -52,8 +52,8 @@ export interface JoinRoute {
    */
   group(): Promise<InvitedTo | undefined>;
   /**
-   * Redeems the token, if this route needs that before the welcome. A device that did not get in can use the link
-   * again.
+   * Redeems the invite link's token, if this way of joining requires that before the newcomer asks to be admitted. A
+   * device that did not get in can use the link again.
    */
   redeem(): Promise<void>;
   /** Asks for this device's admission, and gets the group's credentials. */
@@ -100,7 +100,10 @@ export class InviterClient implements JoinRoute {
     return isInvitedTo(said) ? said : undefined;
   }
 
-  /** Redeems the token, which makes both nodes friends unless the link was made with `befriend: false`. */
+  /**
+   * Redeems the invite link's token at the inviter, which makes both nodes friends unless the link was made with
+   * `befriend: false`.
+   */
   async redeem(): Promise<void> {
     try {
       await this.#port.invites.redeem(this.#link, true);
