@@ -18,7 +18,11 @@ export class ChainCursors {
     this.#all = new Map(saved);
   }
 
-  /** @returns where to resume reading a chain, and whether a fault requires reading all of it again */
+  /**
+   * Looks up this device's saved read position in a chain at a keeper.
+   * @returns where to resume reading, and whether the whole chain must be read again because items were missing or
+   *   altered in an earlier read
+   */
   of(storeId: string, chainId: string): readonly [read: ChainCursor, isAgain: boolean] {
     const key = keyOf(storeId, chainId);
     const cursor = this.#all.get(key);

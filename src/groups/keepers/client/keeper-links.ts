@@ -69,7 +69,9 @@ export class KeeperLinks extends KeeperStoreClient {
     return [...this.#friends];
   }
 
-  /** Passes on the addresses that members have announced for a keeper. */
+  /**
+   * Gives connection management the addresses that members have announced for a keeper, so that it can dial the keeper.
+   */
   find(keeper: PeerId, addresses: readonly string[]): void {
     this.#links?.told(keeper, addresses);
   }
@@ -141,7 +143,8 @@ export class KeeperLinks extends KeeperStoreClient {
       if (gate.followers.delete(start) && gate.followers.size === 0) this.#leave(keeper, gate);
       if (gate.asks !== start) return;
       gate.asks = undefined;
-      // This group was the one that probed the keeper, so a waiting group takes over.
+      // Only one group at a time tests whether the keeper accepts subscriptions. That group is unsubscribing before it
+      // got an answer, so a waiting group takes over.
       const [next] = gate.waiting;
       if (next !== undefined && gate.waiting.delete(next)) next();
     };

@@ -3,7 +3,10 @@
  */
 import type { Group, Keeper } from '../../group.ts';
 
-/** @returns `undefined` if nobody else is in these groups */
+/**
+ * The sentence that tells the user whether keepers will deliver their messages while this device is offline.
+ * @returns `undefined` if nobody else is in these groups
+ */
 export function offlineText(...groups: readonly Pick<Group, 'keepers' | 'people'>[]): string | undefined {
   const shared = groups.filter(({ people }) => people.some(({ me }) => !me));
   const best = shared.map(({ keepers }) => bestOf(keepers));

@@ -20,12 +20,12 @@ interface Part extends OwnItem {
   readonly number: number;
   /** The number of parts of the delta. */
   readonly of: number;
-  /** This part's bytes of the delta, which are the tail of `item`. */
+  /** The slice of the delta that this item carries. It is the tail of the decrypted item. */
   readonly bytes: Uint8Array;
 }
 
 interface ItemRange {
-  /** This device's parts, by the number of the first item of their delta. */
+  /** The items that this device uploaded, grouped by the delta that they carry, under the number of its first item. */
   readonly deltas: ReadonlyMap<number, readonly Part[]>;
   /** The number of the last item received. */
   readonly last: number;
@@ -73,8 +73,8 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
       if (own === undefined || content === undefined) continue;
       const [index = 0, of = 0] = content;
       const first = number - index;
-      // A delta that begins outside this range belongs to another span of the upload index, whose
-      // redaction reads all of its parts.
+      // A delta that begins outside this redaction's range of items is skipped. It belongs to another entry of the
+      // upload index, whose own redaction reads all of the delta's items.
       if (first < from || first > job.lastFirst) continue;
       deltas.set(first, [...(deltas.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
     }
@@ -84,7 +84,10 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
   return { deltas, last, bytes };
 }
 
-/** The parts whose bytes differ in this version of their delta, with their new items. */
+/**
+ * Compares a redacted delta with the chain items that carry the original, one slice each.
+ * @returns the items whose slice has changed, with the new bytes in place
+ */
 function changedIn(parts: readonly Part[], delta: Uint8Array): readonly Part[] {
   let at = 0;
   return parts.flatMap((part) => {

@@ -15,7 +15,10 @@ const NO_TIP: string = '0'.repeat(2 * TIP_BYTES);
 
 export interface Unwrapped {
   readonly item: Uint8Array;
-  /** In a replacement, the hash of the first version. The hash chain uses it instead of the item's own hash. */
+  /**
+   * Set if the item has been replaced: the hash of the item as it was first uploaded. The chain's next item links to
+   * that hash, and not to the hash of the new bytes.
+   */
   readonly tip?: string | undefined;
 }
 
@@ -26,7 +29,7 @@ export function wrap({ item, tip = NO_TIP }: Unwrapped): Uint8Array {
   return concat([head, item]);
 }
 
-/** Removes the wrapper. An item of another form is returned as it is. */
+/** Strips the header that makes a chain's item replaceable. An item without that header is returned as it is. */
 export function unwrap(bytes: Uint8Array): Unwrapped {
   if (bytes[0] !== FORM || bytes.length <= TIP_BYTES) return { item: bytes };
   const tip = readHex(bytes, 1, TIP_BYTES);

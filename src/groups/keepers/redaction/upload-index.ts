@@ -20,8 +20,8 @@ import { sealOwn } from './own-item-encryption.ts';
  */
 const SPANS = 'keeper-uploads/';
 /**
- * How many consecutive items of a chain share one entry of the upload index (our choice: 100 KiB of short messages to
- * read back).
+ * How many consecutive items of a chain share one entry of the upload index. To erase a message, all of them are
+ * downloaded from the keeper (our choice: about 100 KiB if the messages are short).
  */
 const SPAN_ITEMS = 256;
 /**
@@ -35,8 +35,8 @@ const MAX_SPANS = 1_024;
 const BURST_BYTES: number = 16 * 2 ** 20;
 const HOURLY_BYTES: number = 4 * 2 ** 20;
 /**
- * The bytes that each redaction takes from the budget beyond its traffic, so that the rate of small ones is bounded,
- * too (our choice).
+ * A fixed cost in bytes that each redaction is charged against its keeper's rate limit, on top of its real traffic, so
+ * that the rate of small redactions is bounded, too (our choice).
  */
 const BASE_BYTES: number = 32 * 1024;
 /** How long a redaction may take, and the pause after one that failed, in ms (both our choice). */
@@ -49,14 +49,17 @@ interface Span {
   readonly shelf: string;
   /** The chain's encryption key, which is saved because the group key may have rotated since. */
   readonly key: Uint8Array;
-  /** The numbers of the first item, of the last one that begins a delta, and of the last item. */
+  /**
+   * The range of chain items that this index entry covers: `from` numbers the first item, `lastFirst` the last one that
+   * begins a delta, and `to` the last item.
+   */
   readonly from: number;
   readonly lastFirst: number;
   readonly to: number;
   readonly atMs: number;
-  /** The lowest and the highest number of each author's messages in these items. */
+  /** The lowest and the highest sequence number of each author's messages in the items that this index entry covers. */
   readonly authors: Readonly<Record<string, readonly [number, number]>>;
-  /** The ids of taken-back messages whose content may still be in these items. */
+  /** The ids of taken-back messages whose content may still be in the items that this index entry covers. */
   readonly ids: readonly string[];
 }
 
@@ -66,7 +69,10 @@ export interface Redaction extends Span {
 }
 
 export interface Redacted {
-  /** `gone`: the keeper has none of these items any more. `unsupported`: it runs release 9ff840f. */
+  /**
+   * The outcome of a redaction. `gone`: the keeper no longer has any of the items to redact. `unsupported`: the keeper
+   * runs release 9ff840f, which cannot replace items.
+   */
   readonly result: 'done' | 'gone' | 'failed' | 'unsupported';
   /** The bytes that the redaction has read and written. */
   readonly bytes: number;
@@ -92,9 +98,11 @@ interface Schedule {
 
 export class Uploads {
   readonly #port: UploadsPort;
-  /** The upload index: its spans by their database keys, oldest first. */
+  /**
+   * The index of this device's uploads, oldest first, by database key. Each entry covers a range of one chain's items.
+   */
   readonly #spans: Map<string, Span>;
-  /** The database keys of the spans that hold taken-back messages, and so wait for a redaction. */
+  /** The database keys of the index entries whose uploads hold taken-back messages, and so wait for a redaction. */
   readonly #due: Set<string>;
   /**
    * The database keys that mark messages which were erased before the keeper client had loaded. `startDue` schedules
@@ -150,8 +158,8 @@ export class Uploads {
       this.erased(author, Number(number));
       this.#port.save(key, undefined);
     }
-    // A keeper that reconnects may run a newer release, so losing its link ends the unlimited pause after
-    // `unsupported`. It also ends a running redaction.
+    // A keeper that cannot replace items is not asked again while its link lasts. Losing the link ends that pause,
+    // since the keeper may return with a newer release. It also ends a running redaction.
     for (const [keeper, schedule] of this.#schedules)
       if (!answering.includes(keeper) && (schedule.running !== undefined || schedule.waitMs === Infinity))
         Object.assign(schedule, { running: undefined, waitMs: schedule.budget.take(0, this.#port.now()) });
@@ -170,7 +178,8 @@ export class Uploads {
     const key = keyOf(job.shelf, job.from);
     const span = this.#spans.get(key);
     if (span === undefined) return;
-    // The span moves to the end of the queue, so that one whose redaction keeps failing does not hold up the others.
+    // The index entry moves to the end of the queue, so that one whose redaction keeps failing does not hold up the
+    // others.
     if (this.#due.delete(key)) this.#due.add(key);
     if (pauseMs > 0) return;
     const isGone = result === 'gone' && !job.isCurrent;
@@ -221,7 +230,10 @@ export class Uploads {
     return Math.abs(this.#port.now() - sinceMs) < waitMs;
   }
 
-  /** Takes bytes from a keeper's budget. Its next redaction waits for the budget, and at least `leastMs`. */
+  /**
+   * Charges bytes to the token bucket that limits the redaction traffic to a keeper. The next redaction there waits
+   * until the bucket has recovered, and at least `leastMs`.
+   */
   #charge(keeper: PeerId, bytes: number, leastMs: number): Schedule {
     const nowMs = this.#port.now();
     const budget = this.#schedules.get(keeper)?.budget ?? new TokenBucket(HOURLY_BYTES / 3_600, BURST_BYTES, nowMs);
@@ -232,7 +244,10 @@ export class Uploads {
   }
 }
 
-/** The database key of a span of the upload index. @param number of the item with which a delta begins */
+/**
+ * The database key of the upload index's entry that covers a delta.
+ * @param number the number of the chain item with which the delta begins
+ */
 function keyOf(shelf: string, number: number): string {
   return `${SPANS}${shelf}/${Math.floor(number / SPAN_ITEMS)}`;
 }

@@ -7,8 +7,8 @@ import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
 import type { MemberStores } from './member-stores.ts';
 
 /**
- * The agent names under which the database holds the data for friends and for members. No running agent has these
- * names, so the values do not stay in RAM.
+ * The database files each value under an agent's name. These two names hold the data that this node stores for friends
+ * and for members of its groups. They belong to no running agent, since an agent's values would stay in RAM.
  */
 const KEPT = 'hearsay/kept';
 const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';

@@ -69,7 +69,10 @@ interface Chain {
 
 interface KeeperStore {
   readonly id: string;
-  /** The friend whose quota the store counts against. For a store at a member, it is the store's own id. */
+  /**
+   * The friend whose quota the store counts against. A store that this node hosts for its own group is charged to no
+   * friend, and has its own id here.
+   */
   by: string;
   usedMs: number;
   isClosed: boolean;
@@ -299,9 +302,9 @@ export class KeeperStores {
   }
 
   /**
-   * Evicts one unit of data. It picks the friend with the most bytes, and in those stores the person who uploaded most.
-   * That person loses the oldest file, or else the oldest item of the largest chain. Stores that a key rotation has
-   * closed come first, since their items are older.
+   * Evicts one file or item. It picks the friend whose stores take the most bytes, and within that friend's stores the
+   * person who uploaded most. That person loses the oldest file, or else the oldest item of the largest chain. Stores
+   * that a key rotation has closed come first, since their items are older.
    */
   #makeRoom(): void {
     const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;

@@ -24,7 +24,7 @@ export class MemberStores extends KeeperStoreClient {
   /** The access check of each store that this device hosts, by store id. */
   readonly #lent = new Map<string, (peer: PeerId) => boolean>();
 
-  /** @param topic the wire topic of the agent {@link MEMBERS} */
+  /** @param topic the wire topic of the agent `hearsay/members`, which hosts the stores on each member's node */
   constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {
     super(withOwn(our, own, peers), topic);
     this.#our = our;
