@@ -16,7 +16,10 @@ export interface GroupCredentials {
   readonly rules?: number | undefined;
   /** The protocol version under which the group was created. Set only after an upgrade. */
   readonly began?: number | undefined;
-  /** `me` for the device group. It separates that group's signing contexts from those of other groups. */
+  /**
+   * `me` for the hidden group of one person's devices. It enters the prefix of everything that is signed there, so that
+   * those signatures are valid in no ordinary group.
+   */
   readonly purpose?: string | undefined;
 }
 

@@ -82,14 +82,17 @@ export function headerOf(signed: Uint8Array): Uint8Array {
   return signed.subarray(0, BODY_AT + (signed[BODY_AT] === SHORT_HEADER ? 2 + first : 3 + first * 256 + second));
 }
 
-/** The hash by which changes and copies name a message: 64 hex digits in the format of v3, and 32 in earlier ones. */
+/**
+ * The hash by which an edit, a take-back or a re-signed copy refers to a message: 64 hex digits in the format of v3,
+ * and 32 in earlier ones.
+ */
 export function hashOfMessage(signed: Uint8Array): string {
   return isDetached(signed) ? primitives().sha256Hex(headerOf(signed)) : shortHash(signed);
 }
 
 /**
- * The first 32 digits of a message's hash, for anti-entropy summaries. A collision only keeps the author's own entries
- * from spreading.
+ * The first 32 hex digits of a message's hash, for anti-entropy summaries. The short form is safe: an author who crafts
+ * two messages with one hash only keeps its own message from spreading.
  */
 export function shortHashOfMessage(signed: Uint8Array): string {
   return shortHash(headerOf(signed));

@@ -14,8 +14,8 @@ import { CREATION } from '../membership/statement-types.ts';
 import type { NewSecret, Removal, SignedStatement } from '../membership/statement-types.ts';
 
 /**
- * Bytes of a grant's id that `out` holds. This prefix is the grant's "tag". Forging a grant with the tag of another
- * takes about 2^64 signatures.
+ * The length of a grant's "tag": the prefix of its id by which a `secret` statement lists the grant as ended. Forging a
+ * grant with the tag of another takes about 2^64 signatures.
  */
 const TAG_BYTES = 8;
 
@@ -33,13 +33,14 @@ export interface KeyRules {
   /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
   isOverruled?(grant: string): boolean;
   /**
-   * Whether a current epoch secret came from a device that accepts another owner than this one does. An overruled
-   * removal may count in that reign, so the two sides would undo each other's rotations.
+   * Whether a current epoch secret came from a device that accepts another owner than this one does. A removal that
+   * lacks authority here may be valid under that owner. If this device rotated the key to let the removed device back
+   * in, the two sides would keep undoing each other's rotations.
    */
   hasForeignSecret?(): boolean;
   /**
-   * Whether the author of a current secret may have known that this grant is gone, although no removal says so: the
-   * secret names a `forget` that has not arrived.
+   * Whether the author of a current epoch secret may have known that this grant is gone, although no removal says so:
+   * the `secret` statement refers to a garbage collection (a `forget` statement) that has not arrived here.
    */
   isWithheld?(grant: EvaluatedGrant): boolean;
   /** Ids of grants that do not count, although their devices may have received the group's credentials and secrets. */
@@ -54,7 +55,8 @@ export class KeyAccess {
    */
   readonly undone: ReadonlyMap<EvaluatedGrant, SignedStatement<Removal>>;
   /**
-   * Devices that would be out if the undone removals counted: their targets, and those whom these admitted afterwards.
+   * Devices that are members only because a concurrent change has undone a removal: the removed devices themselves, and
+   * those whom they admitted afterwards.
    */
   readonly suspended: readonly PeerId[];
   /**
@@ -63,14 +65,14 @@ export class KeyAccess {
    */
   readonly #announced: ReadonlySet<EvaluatedGrant>;
   /**
-   * The grants of `#announced` whose removal may never count, since its author lacks the role for it. The next group
-   * key includes their devices again.
+   * Grants that a current `secret` statement lists as ended, but whose removal may never count, since its author lacks
+   * the role for it. The next group key includes their devices again.
    */
   readonly #overruled: readonly EvaluatedGrant[];
   readonly #places: readonly EvaluatedGrant[];
   /**
-   * Id suffixes (see `voidTagOf`) of `add` statements that do not count, such as those of a reused link key. Their
-   * devices may have received the group key, so the next one must exclude them.
+   * The last bytes of the ids of `add` statements that do not count, such as those of a reused link key. Their devices
+   * may have received the group key, so the next one must exclude them.
    */
   readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
@@ -84,12 +86,13 @@ export class KeyAccess {
   constructor(rules: KeyRules, state: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
     const { grants } = state;
     const open = grants.filter(({ ends }) => ends.length === 0);
-    // Match by hash: the target of a removal could otherwise name the same secret again, without `out`.
+    // Statements are matched by their secret's hash. Otherwise a removed device could announce the same secret again,
+    // in a statement that does not list that device as excluded.
     const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
-    // A removed member can sign removals at will. They matter only if this device or the author of a `secret` statement
-    // saw them count.
+    // A removed member can still sign any number of removals, which do not count. So a removal that does not count is
+    // taken as undone only if this device, or the author of a `secret` statement, once saw it count.
     const doubtful = open.filter((grant) => named.has(tagOf(grant)) || witnessed.has(grant.add));
     const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
@@ -123,8 +126,9 @@ export class KeyAccess {
   }
 
   /**
-   * The `out` field of a new `secret` statement, which lists the grants that the new group key excludes. A false entry
-   * cannot last: its victim gets no key, rotates, and omits its own grant and that grant's ancestors from `out`.
+   * The `out` field of a new `secret` statement, which lists the grants that the new group key excludes. A grant cannot
+   * stay listed falsely: its device gets no key, so it rotates the key itself, and omits its own grant and that grant's
+   * ancestors from the list.
    * @param by the grant of the secret's author
    */
   outFor(by: EvaluatedGrant | undefined): Uint8Array | undefined {
@@ -142,8 +146,8 @@ export class KeyAccess {
   }
 
   /**
-   * Whether a grant would be invalid if the {@link undone} removals counted: one of them targets it, or targets an
-   * ancestor without keeping the admission that leads to it.
+   * Whether a grant is valid only because a concurrent change has undone a removal. Such a removal targets either the
+   * grant itself, or one of its ancestors without sparing the admission that leads to the grant.
    */
   #isUndone(grant: EvaluatedGrant): boolean {
     return (
@@ -153,7 +157,10 @@ export class KeyAccess {
   }
 }
 
-/** Pairs an automatically signed grant with a removal of its device that the signer had not seen, if there is one. */
+/**
+ * Detects a grant that a node signed without asking its user, while it did not know of a removal of the same device.
+ * @returns the grant paired with that removal, or an empty list
+ */
 function overtaken(
   grant: EvaluatedGrant,
   { grants, counted }: MembershipState,
@@ -170,8 +177,8 @@ export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
 }
 
 /**
- * The entry in a secret's `out` field for an `add` that does not count: the last bytes of its id. The first bytes would
- * announce a removal, and the `add` may yet count.
+ * The tag by which a `secret` statement excludes the device of an `add` that does not count: the last bytes of the id
+ * of that `add`. The first bytes, which tag ended grants, would announce a removal, and the `add` may yet count.
  */
 function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);

@@ -29,7 +29,10 @@ interface OutboxEntry {
   readonly parts?: readonly Uint8Array[];
   /** The only receiver, if the entry answers a request for epoch secrets. Absent if all devices get the boxes. */
   readonly to?: PeerId;
-  /** Boxes that are encrypted already, which release 9ff840f saved in place of `parts`. */
+  /**
+   * Sealed boxes that are encrypted already. Only outbox entries that release 9ff840f saved have them, in place of the
+   * plaintext.
+   */
   readonly letters?: readonly (readonly [to: PeerId, sealed: Uint8Array])[];
   readonly at: readonly PeerId[];
   /**
@@ -156,8 +159,8 @@ export class MailboxKeyDistribution {
   writeGoodbye(): void {
     const { our, members } = this.#port;
     const ours = members.removalProofs.filter((proof) => authorOf(proof.at(-1)!) === our);
-    // In a group with roles, `keyProof` also carries the handover of an owner who leaves. The goodbye comes last, since
-    // the last statement names the sender.
+    // In a group with roles, the boxes also carry the statements that prove the current key, since those include the
+    // handover of an owner who leaves. The goodbye comes last, since a box's last statement identifies its sender.
     this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
   }
 
@@ -224,8 +227,8 @@ export class MailboxKeyDistribution {
     if (parts === undefined) return this.#port.tooLarge();
     const nowMs = this.#port.now();
     const isRecent = ({ atMs }: OutboxEntry): boolean => atMs + MAILBOX_TTL_MS > nowMs;
-    // Record the previous store at each keeper, since a post must name an existing store: until a member writes under
-    // the new group key, the keeper knows the group by no other.
+    // Record the group's previous store at each keeper. A keeper accepts a box from a non-friend only with the id of an
+    // existing store, and the new store does not exist until a member writes under the new group key.
     const stores = new Map(this.#outbox.filter(isRecent).flatMap((entry) => entry.shelves ?? []));
     for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !stores.has(keeper)) stores.set(keeper, id);
     const isReplaced = (entry: OutboxEntry): boolean =>

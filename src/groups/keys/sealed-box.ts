@@ -20,7 +20,7 @@ export function boxPublicKeyOf(secret: Uint8Array): Uint8Array {
 
 /**
  * Encrypts content to a public key.
- * @param tag see `Keyring.sealedBoxTag`
+ * @param tag the domain separation tag, which depends on the group's protocol version
  * @returns `undefined` if the key is invalid, such as one of small order
  */
 export function sealBox(to: Uint8Array, content: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
