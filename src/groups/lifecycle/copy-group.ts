@@ -22,8 +22,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   if (to.succeeds(from)) {
     if (!isCopied) await to.adopt(from, note);
     if (!protocolOf(from).isUpgradable) return;
-    // Stop sharing documents in the earlier topics: they would carry changes between those and the upgraded group,
-    // bypassing the removals and roles of v3.
+    // Stop sharing documents in the topics from before the upgrade. A document that is open in both would carry changes
+    // between the old topics and the upgraded group, bypassing the removals and roles of v3.
     await Promise.all([from.command((core) => core.unshareAll()), from.commandEarlier((core) => core.unshareAll())]);
   }
   if (isCopied || to.succeeds(from)) return;
@@ -37,8 +37,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     ({ author, number, data, at, changes: changed, signed, takeBack, origin = hashOfMessage(signed) }) => {
       const last = changes.latest([idOf(author, number), origin], () => true);
       if (changed !== undefined) return [];
-      // Copy the take-back of a deleted message: another device, or a restored backup, may have the message without it,
-      // and copy the message.
+      // A deleted message is carried into the new group as a take-back. Another device, or a restored backup, may not
+      // know of the deletion, and would otherwise bring the message back when it copies the group.
       if (takeBack !== undefined || (last !== undefined && isFinal(last)))
         return protocolOf(to).hasEdits ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];

@@ -25,7 +25,10 @@ export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   });
 }
 
-/** Emits who has this device's goodbye, `member` or `keeper`, once the group has been quiet for {@link QUIET_MS}. */
+/**
+ * Emits who has this device's goodbye, `member` or `keeper`, once the group's members, keepers and anti-entropy
+ * progress have not changed for {@link QUIET_MS}.
+ */
 export function goodbyeDelivered$(shell: GroupShell, clock: Clock): Observable<'member' | 'keeper'> {
   return shell.updates$.pipe(
     filter(({ type }) => type === 'all' || type === 'sync' || type === 'keepers' || type === 'people'),

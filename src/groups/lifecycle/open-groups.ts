@@ -17,7 +17,10 @@ interface OpenGroup {
 
 export class OpenGroups {
   readonly #entries = new Map<string, OpenGroup>();
-  /** The closes in progress. They are indexed by handle, since the name may belong to a successor already. */
+  /**
+   * The promises of the groups that are closing. They are indexed by handle, since a new group may have the name
+   * already.
+   */
   readonly #closing = new WeakMap<AnyHandle, Promise<unknown>>();
 
   /** The handles of all open groups, including those that are closing. */
@@ -36,7 +39,7 @@ export class OpenGroups {
     return this.#entries.get(name)?.closing?.catch(() => undefined);
   }
 
-  /** Whether the handle's group has closed, or is closing. */
+  /** Whether this group has closed, or is closing. */
   isEnding(handle: AnyHandle): boolean {
     return handle.isClosed || this.#closing.has(handle);
   }
@@ -50,7 +53,8 @@ export class OpenGroups {
     if (entry?.closing === undefined) return entry?.opened ?? this.set(name, open());
     const { handle, closing } = entry;
     const over = closing.catch(() => undefined);
-    // A group whose `leave` failed stays open.
+    // Wait until the group has closed, and then open it anew. If it was being left and that failed, it is still open,
+    // and the caller gets the same handle.
     return this.set(
       name,
       over.then(() => (handle?.isClosed === false ? handle : open())),
@@ -83,7 +87,8 @@ export class OpenGroups {
     this.#closing.set(handle, closing);
     if (entry !== undefined) entry.closing = closing;
     const over = (): void => {
-      // A `close` may have begun after a `leave` that then failed. The later operation does the cleanup.
+      // The app may have called `close` while a `leave` was running, which then failed. The cleanup is left to that
+      // `close`.
       if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
       if (!handle.isClosed) this.#closing.delete(handle);
       if (entry === undefined) return;

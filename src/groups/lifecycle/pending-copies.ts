@@ -10,7 +10,10 @@ import type { PendingMessage } from '../history/history.ts';
 /** The prefix of the storage keys of messages that were copied from a replaced group, and wait to be signed again. */
 export const PENDING_COPY_PREFIX = 'waiting/';
 
-/** The messages that were copied into this group and wait to be signed again, in order. */
+/**
+ * The messages that were copied into this group from one that it replaced, and wait to be signed for this group, in
+ * order.
+ */
 export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly PendingMessage[] {
   const values = Object.entries(
     group.saved(PENDING_COPY_PREFIX) as Readonly<Record<string, Omit<PendingMessage, 'key'>>>,

@@ -29,7 +29,7 @@ interface PendingLeave {
 
 export class PendingLeaves {
   readonly #port: PendingLeavesPort;
-  /** The pending leaves that are running, by group id. */
+  /** The groups that this device has left, and that still run in order to deliver its goodbye, by group id. */
   readonly #running = new Map<string, PendingLeave>();
 
   constructor(port: PendingLeavesPort) {
@@ -37,8 +37,8 @@ export class PendingLeaves {
   }
 
   /**
-   * Starts the saved pending leaves that do not run yet, and deletes the groups of the oldest ones beyond
-   * `MAX_PENDING_LEAVES`.
+   * Starts each saved group that this device has left and that has yet to deliver its goodbye, unless it runs already.
+   * If there are more than `MAX_PENDING_LEAVES`, the oldest are given up and deleted.
    */
   resume(): void {
     for (const { group, isGivenUp } of this.#port.directory.pendingLeaves) {
@@ -58,7 +58,10 @@ export class PendingLeaves {
     return !this.#port.directory.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
   }
 
-  /** Stops all pending leaves when the node closes. They resume at its next start. */
+  /**
+   * Stops the groups that run only to deliver this device's goodbye. Call it when the node closes. They resume at its
+   * next start.
+   */
   close(): void {
     for (const { giveUp } of this.#running.values()) giveUp.next(false);
   }

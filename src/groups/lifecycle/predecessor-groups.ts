@@ -15,13 +15,14 @@ export class PredecessorGroups {
   readonly #directory: GroupRegistry;
   readonly #runGroup: (group: Predecessor) => Promise<GroupShell>;
 
-  /** @param name the local name of the successor */
+  /** @param name the local name of the group that replaces the earlier ones */
   constructor(name: string, directory: GroupRegistry, runGroup: (group: Predecessor) => Promise<GroupShell>) {
     [this.#name, this.#directory, this.#runGroup] = [name, directory, runGroup];
   }
 
   /**
-   * Copies the predecessor into its successor `app`, and attaches the handle to `app`. Closes `app` if the copy fails.
+   * Copies the content of an earlier group, `before`, into the running group that replaces it, `app`, and switches the
+   * app's handle over. Closes the new group if the copy fails.
    */
   async replace(handle: AnyHandle, before: Predecessor, app: GroupShell): Promise<void> {
     const old = handle.shell ?? (await this.#run(before));
@@ -33,7 +34,7 @@ export class PredecessorGroups {
       throw error;
     }
     await handle.followShell(app);
-    // Delete the predecessor in the background. If the node stops meanwhile, the next start repeats the deletion.
+    // Delete the replaced group in the background. If the node stops meanwhile, the next start repeats the deletion.
     this.#forget(old, app).catch(() => undefined);
   }
 
@@ -49,7 +50,7 @@ export class PredecessorGroups {
   }
 
   /**
-   * Deletes a predecessor once it is not needed. Awaiting this could deadlock: it writes through the `groups` agent,
+   * Deletes a replaced group once it is not needed. Awaiting this could deadlock: it writes through the `groups` agent,
    * and can begin while that agent is busy admitting a newcomer.
    */
   async #forget(old: GroupShell, app: GroupShell): Promise<void> {
@@ -61,13 +62,16 @@ export class PredecessorGroups {
     await old.commandEarlier((core) => core.wipe());
     await old.command((core) => core.wipe());
     await old.close();
-    // Read the record anew: the group may have been upgraded or replaced again meanwhile.
+    // Read the group's saved record anew: the group may have been upgraded or replaced again meanwhile.
     const { before } = this.#directory.groups.get(this.#name) ?? {};
     if (before !== undefined) await this.#directory.change(this.#name, { before: without(old.name, before) });
   }
 }
 
-/** Cuts a chain of predecessors: returns those that are newer than the one with this topic. */
+/**
+ * Truncates the linked list of the groups that a group has replaced, newest first: drops the one with this topic and
+ * all older ones.
+ */
 function without(topic: string, { before, ...group }: Predecessor): Predecessor | undefined {
   if (topicOf(group) === topic) return undefined;
   const rest = before && without(topic, before);

@@ -1,5 +1,6 @@
 /**
- * The lifecycle of a node's groups: starts each on demand, upgrades it, and replaces a private group with a joined one.
+ * The lifecycle of a node's groups: starts each on demand, and upgrades it. When the user joins a group under the name
+ * of one in which they wrote alone, the joined group replaces that one.
  */
 import { isCodeLocal } from '#platform';
 import { Subject } from 'rxjs';
@@ -47,14 +48,18 @@ export interface RunningPort extends GroupShellPort {
 
 /** The part of `node.me` that groups need. */
 export interface OwnDevices {
-  /** The devices that are linked to this one, itself included. */
+  /** The user's current devices, this one included. */
   readonly inside: readonly PeerId[];
   /** The user's devices, including those that were removed. */
   readonly all: readonly PeerId[];
-  /** Records that the user leaves a group with these devices. Resolves once the other devices can learn that. */
+  /**
+   * Records in `node.me` that the user leaves a group on all the listed devices. Resolves once the user's other devices
+   * can learn that.
+   */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
   /**
-   * Records that this device replaces a private group with another one. Resolves once the other devices can learn that.
+   * Records in `node.me` that this device replaces a group in which the user wrote alone with another one. Resolves
+   * once the user's other devices can learn that.
    */
   merges(name: string): Promise<void>;
 }
@@ -72,9 +77,14 @@ export class RunningGroups {
    */
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
-  /** The {@link visit}s in progress, by topic. */
+  /**
+   * The groups that run temporarily without a local name (see {@link visit}), by topic. Opening such a group waits for
+   * its promise.
+   */
   readonly #visits = new Map<string, Promise<unknown>>();
-  /** The calls of {@link enter} in progress, by group id. */
+  /**
+   * The new groups that are being saved, by group id. A second attempt to save the same group waits for the promise.
+   */
   readonly #entering = new Map<string, Promise<unknown>>();
   /** The {@link upgrade}s in progress, by local name. */
   readonly #upgrades = new Map<string, Promise<unknown>>();
@@ -172,7 +182,7 @@ export class RunningGroups {
     return (await this.#open.has(name)) || this.#directory.groups.has(name);
   }
 
-  /** Whether the handle's group has closed, or is closing. */
+  /** Whether this group has closed, or is closing. */
   isEnding(handle: AnyHandle): boolean {
     return this.#open.isEnding(handle);
   }
@@ -195,7 +205,8 @@ export class RunningGroups {
    * that opening prunes no messages that the app may want.
    */
   async openForFriends(name: string): Promise<AnyHandle> {
-    // If the group was left, a failing open must not occupy its name: the app may be creating a new group under it.
+    // Wait for a running close, and check that the group still exists before registering its name. If the group was
+    // left, an attempt that is bound to fail would block the name, under which the app may be creating a new group.
     const closed = this.#open.closed(name);
     if (closed !== undefined) await closed;
     if (!this.#directory.groups.has(name)) throw noGroupError(name);
@@ -325,7 +336,10 @@ export class RunningGroups {
     return handle;
   }
 
-  /** Attaches a handle to the group that is saved under its name, after copying the content of its predecessor. */
+  /**
+   * Starts the group that is saved under the handle's name, and attaches the handle to it. If the group replaces an
+   * earlier one, that one's content is copied over first.
+   */
   async #follow(handle: AnyHandle, keep: Retention): Promise<AnyHandle> {
     const { runGroup } = await load();
     const { name } = handle;

@@ -1,4 +1,7 @@
-/** Signs anew, in the group that replaced a private one, the messages that `copy-group.ts` has copied there. */
+/**
+ * When a group replaces one in which the user wrote alone, `copy-group.ts` copies the old messages over. This file
+ * signs and sends them in the new group, since a signature is valid in only one group.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 import { pendingCopiesIn } from './pending-copies.ts';
@@ -46,8 +49,8 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
 }
 
 /**
- * Maps the hash of each original message to the copy that a device of the user has sent already, or to that message's
- * take-back if there is one.
+ * Finds the messages of a replaced group that a device of the user has already sent again in this group.
+ * @returns by the original's hash, the message that was sent, or its take-back if there is one
  */
 function copiesIn(
   { snapshot: all, members: { members } }: GroupCore,

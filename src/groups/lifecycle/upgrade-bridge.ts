@@ -12,8 +12,9 @@ import { protocolOf } from '../protocol-versions.ts';
 import { APP_VALUES } from '../core/saved-group.ts';
 
 /**
- * Stays in the previous topic for members who are offline or have yet to update, and forwards their statements and
- * messages. Resolves when that topic can be deleted. Rejects if the successor closes before.
+ * Keeps an upgraded group's previous topic running for members who are offline or have yet to update, and forwards
+ * their statements and messages to the upgraded group, `successor`. Resolves when the previous topic can be deleted.
+ * Rejects if the upgraded group closes before.
  */
 export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell): Promise<void> {
   const brings = old.updates$.subscribe({ next: (news) => forward(news, old, successor), error: () => undefined });
@@ -32,7 +33,7 @@ export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell):
 
 function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): void {
   const run = (shell: GroupShell, work: (core: GroupCore) => void): void =>
-    // After a failure, the next start forwards everything again.
+    // A failure is ignored: at the next start, all statements and messages of the previous topic are forwarded again.
     void shell.command(work).catch(() => undefined);
   const hasStatements = news.type === 'all' || news.type === 'people';
   const entries = entriesIn(news, old);
