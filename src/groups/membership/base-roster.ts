@@ -36,7 +36,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
    * notice a removal that has stopped counting.
    */
   #witnessed: ReadonlySet<string> = new Set();
-  /** The next three fields are derived from `state` on demand, and reset by {@link adopt}. */
+  /**
+   * This field and the next two are caches, computed on demand and cleared whenever the membership log is evaluated
+   * anew.
+   */
   #access: KeyAccess | undefined;
   #grants: readonly Grant[] | undefined;
   #profiles: Profiles | undefined;
@@ -61,7 +64,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return before.size !== state.stored.size || [...state.stored.keys()].some((id) => !before.has(id));
   }
 
-  /** The parts of {@link access} that depend on the protocol version. */
+  /** The rules for who may have the group key, as far as they depend on the protocol version. */
   protected abstract keyRules(): KeyRules;
 
   get access(): KeyAccess {
@@ -86,8 +89,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * Devices that an `add` names but that never became members, as when the signer was removed and that removal does not
-   * list the `add` in `keeps`.
+   * Devices that an `add` names but that never became members, as when the signer was removed by a member who had not
+   * seen that `add`.
    */
   get uncounted(): readonly PeerId[] {
     const named = this.statements.flatMap(({ statement }) =>
@@ -107,8 +110,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A goodbye accounts for all grants that its device knew. If those are all the device's grants, the goodbye came
-    // after any removal, so the device left by itself.
+    // A goodbye shows how many grants its device knew of. If the device knew all its grants, it signed the goodbye
+    // under the last one, after any earlier removal, and so it left by itself.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -215,8 +218,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       for (const { id, by, statement } of this.statements)
         if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
           asked.add(by);
-          // The signer may have been readmitted under another grant, so also take the removals of the grant that it
-          // used.
+          // The signer of this uncounted `add` may have been removed and readmitted since. So also include the removals
+          // of the grant under which it signed.
           reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
         }
     }
@@ -236,13 +239,13 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       // A device that a person claims as their own acts for that person only with its `agree` statement, so include
       // that.
       take(agreements.get(one.id));
-      // The receiver may have an overruled removal of this statement's author, so include the removal that overrules
-      // it.
+      // The receiver may hold a removal of this statement's author that does not count here, because the remover was
+      // removed in turn. Include the removals of the remover, so that the receiver disregards it, too.
       for (const { statement } of overruled as readonly SignedStatement<Removal>[])
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
-          // If devices of one person remove each other, the senior device wins through a statement of its own that the
-          // overruled removal does not keep. Include such a statement.
+          // If two devices of one person remove each other, the one that was admitted first wins, provided that it has
+          // signed a statement that the other's removal would invalidate. Include one such statement.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }
@@ -253,7 +256,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 
   /**
    * Drafts an `agree` statement, by which a device confirms that it belongs to the person who claimed it.
-   * @param grant see {@link toAgree}
+   * @param grant the id of the grant that makes the claim
    */
   agreement(by: PeerId, grant?: string): Agreement {
     return { type: 'agree', ...this.origin(by, grant) };
@@ -276,8 +279,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 
   protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
     const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
-    // Any member can claim a device as its own. So a device signs under a claim that it has not confirmed with `agree`
-    // only if it has no other grant.
+    // Any member can sign a grant that claims a device as one of its own. So a device signs under such a grant without
+    // having confirmed it (with an `agree` statement) only if it has no other grant.
     return open.find((grant) => grant.home !== undefined || !this.#isClaimed(grant)) ?? open[0];
   }
 

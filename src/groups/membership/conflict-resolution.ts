@@ -6,7 +6,7 @@
 
 export interface Claim {
   readonly id: string;
-  /** The id of an earlier claim, without which this one does not count. */
+  /** The id of an earlier statement, without which this one does not count. */
   readonly needs?: string;
   readonly excludes: ReadonlySet<string>;
 }
@@ -14,16 +14,16 @@ export interface Claim {
 interface Case extends Claim {
   readonly needing: Case[];
   readonly excluding: Case[];
-  /** The number of claims that exclude this one and have not been rejected. */
+  /** The number of conflicting statements that would invalidate this one, and that have not been rejected. */
   threats: number;
   counts?: boolean;
 }
 
 /**
- * Decides which claims count.
- * @param claims in order of priority, which breaks cycles
- * @param pick breaks a cycle by choosing the next winner among the undecided claims. By default the first one wins
- * @returns the ids of the claims that count
+ * Decides which of a set of conflicting statements count.
+ * @param claims the statements, each with those that it needs and excludes, in order of priority, which breaks cycles
+ * @param pick breaks a cycle by choosing the next winner among the undecided statements. By default the first one wins
+ * @returns the ids of the statements that count
  */
 export function resolveConflicts(
   claims: readonly Claim[],

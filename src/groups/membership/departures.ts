@@ -17,7 +17,7 @@ import type { PastMembership } from './membership-log.ts';
 import { refusalOf } from '../api/refusal-errors.ts';
 import { RoleChangeSigner } from '../roles/role-change-signer.ts';
 
-/** The methods and fields of a group's handle that removing people and leaving need. */
+/** The methods and fields of the app's `Group` object that are needed to remove people and to leave. */
 export interface DeparturesHost {
   readonly name: string;
   readonly shell: GroupShell | undefined;
@@ -78,7 +78,7 @@ export class Departures {
   /**
    * Catches up with the members who are online, before a removal.
    * @param isUrgent waits for nobody to come online
-   * @returns the names of the people who may have seen more of these devices than this one has
+   * @returns the names of the people who may hold messages or statements of these devices that this device lacks
    */
   async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
     const group = this.#group;
@@ -115,9 +115,10 @@ export class Departures {
   }
 
   /**
-   * Makes a round trip to the devices that are about to be removed or to get another role, or to the user's own, to
-   * fetch their messages and statements: no summary announces a broadcast that is still in flight. Their latest
-   * statements are announced ahead of the answer. A device that does not answer only delays the caller.
+   * Fetches the latest messages and statements of these devices by a round trip, since no summary announces a broadcast
+   * that is still in flight. A device announces its latest statements before it answers. One that does not answer only
+   * delays the caller.
+   * @param devices those that are about to be removed or to get another role, or the user's own
    */
   async #poll(devices: readonly PeerId[]): Promise<void> {
     const group = this.#group;
@@ -170,7 +171,7 @@ export class Departures {
       if (successor) new RoleChangeSigner(roles!).expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
-    // Check the rights before `port.leaves` records the leave, or a refused call would hide the group on the user's
+    // Check the rights before the leave is recorded in `node.me`, or a refused call would hide the group on the user's
     // other devices.
     if (isIn() || successor) await group.command(expectAllowed);
     if (successor) await this.catchUpOnRoles(isUrgent);
@@ -190,9 +191,10 @@ export class Departures {
     if (group.people.length === 0 && members.members.size === 1) return true;
     // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
-      // Members may have seen sequence numbers of messages that the removal deleted, so this device must not reuse them
-      // if it returns. The creator is a member even with an empty membership log, so it may write before members have
-      // told it its last number. So the creator saves that number whenever it has written anything.
+      // The removal may have deleted this device's last messages, and members may have seen their sequence numbers. So
+      // the last number is saved, lest the device reuse one if it is readmitted. The group's creator saves it even if
+      // no message was deleted: it is a member even with an empty membership log, so it could write before members have
+      // told it its last number.
       await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
       return true;
     }
@@ -204,9 +206,9 @@ export class Departures {
   }
 
   /**
-   * Saves this device's goodbyes and last message number, in case it returns.
-   * @param known the last sequence number that members can report to a returning device. Nothing is saved unless this
-   *   device's own is higher
+   * Saves this device's goodbyes and last sequence number, in case it is readmitted.
+   * @param known the highest sequence number of this device that members retain, and can tell it on its return. Nothing
+   *   is saved unless this device has used a higher one
    */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;

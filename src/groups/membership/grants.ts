@@ -27,7 +27,10 @@ export function isUnanswered({ id, person, isOwn }: Grant): boolean {
   return isOwn && id === person;
 }
 
-/** The id of the first grant of the person who has this grant, or claims it. */
+/**
+ * The person to whom a grant's device belongs, as the id of that person's first grant. A device that a person has
+ * admitted as their own is assigned to them even if it has not agreed yet.
+ */
 export function claimantOf(grant: Grant): string {
   let first = grant;
   while (first.isOwn && first.under !== undefined) first = first.under;

@@ -120,8 +120,8 @@ export interface MembershipLog {
    */
   readonly suspended: readonly PeerId[];
   /**
-   * Devices that an `add` names but that are no members, as when the signer was removed and that removal does not list
-   * the `add` in `keeps`.
+   * Devices that an `add` names but that are no members, as when the signer was removed by a member who had not seen
+   * that `add`.
    */
   readonly uncounted: readonly PeerId[];
   /** Whether a removal names that grant. The grant itself need not have arrived. */
@@ -141,7 +141,7 @@ export interface MembershipLog {
    */
   mayAdd(isOwn?: boolean): boolean;
   mayRemove(device: PeerId): boolean;
-  /** How many more removals this device can sign, its own included. */
+  /** How many more removals this device's quota allows it to sign, including the goodbye by which it would leave. */
   readonly removalsLeft: number;
   /** Whether a neighbour is no member as far as this device knows, and so gets nothing but {@link proofFor}. */
   isOutside(peer: PeerId): boolean;
@@ -203,7 +203,8 @@ export interface MembershipLog {
    * Removes devices, and rotates the group key if this device stays.
    * @param devices each with the number of its last message that counts
    * @param newSecret makes an epoch secret, and returns its hash
-   * @param unseen ids of statements that the devices signed and nobody has seen yet, and that are to count all the same
+   * @param unseen ids of statements by these devices that are to stay valid although no member has seen them yet, such
+   *   as a grant that exists only in a backup file
    */
   remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object>;
   /**

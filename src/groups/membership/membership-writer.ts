@@ -52,8 +52,8 @@ export class MembershipWriter {
   #boxSecretKey: Uint8Array | undefined;
   #boxPublicKey: Uint8Array | undefined;
   /**
-   * Whether this device was a member after the last merge of statements, with no removal of it waiting to be repeated
-   * (see `MembershipLog.suspended`).
+   * Whether this device was a member after the last merge of statements. It is also false if the device is a member
+   * only because a concurrent change has undone its removal.
    */
   isIn: boolean;
   /**
@@ -265,10 +265,10 @@ export class MembershipWriter {
         reason:
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
-    // `introduce` signs the undone removal again, if this device has the authority.
+    // A concurrent change has undone a removal. This call signs that removal again, if this device has the authority.
     this.introduce();
-    // Perhaps only this device saw the removal take effect before it was undone. The `secret` statement of a key
-    // rotation records that fact, on disk and for the other members.
+    // Perhaps only this device saw the undone removal while it still counted. The `secret` statement of a key rotation
+    // lists the removed grant, and so records the removal on disk and for the other members.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 

@@ -43,7 +43,10 @@ export class NonMemberSyncGate {
   readonly #port: NonMembersPort;
   readonly #members: MembershipLog;
   readonly #waiting = new Map<PeerId, readonly SyncMessage[]>();
-  /** Neighbours who have left by themselves, each with the remaining ticks of its grace period. */
+  /**
+   * Neighbours who have left the group by themselves, each with the timer ticks for which it may still deliver its last
+   * messages.
+   */
   readonly #leaving = new Map<PeerId, number>();
 
   /**
@@ -66,12 +69,13 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Offers new non-members the proof of their removal, or starts the grace period of those who left. Call it after the
-   * members have changed.
+   * Offers newly removed neighbours the proof of their removal. One that left by itself gets a few seconds to deliver
+   * its last messages instead. Call it after the members have changed.
    * @param inside the neighbours who were members before
    */
   membersChanged(inside: readonly PeerId[]): void {
-    // A queued non-member may just have sent its grant, from which this device can now prove why it is no member.
+    // A non-member whose messages are queued may just have sent its grant. With that grant, this device may now be able
+    // to prove to it why it is no member.
     for (const peer of this.#waiting.keys())
       if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))
@@ -80,8 +84,8 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Offers removed neighbours the proof of their removal again when their back-off is over, and ends grace periods.
-   * Call it every few seconds.
+   * Offers removed neighbours the proof of their removal again when their back-off is over, and cuts off those who left
+   * once their time to deliver their last messages is up. Call it every few seconds.
    */
   tick(): void {
     for (const [peer, wait] of this.#unaware) {

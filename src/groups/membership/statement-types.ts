@@ -28,7 +28,7 @@ export interface Add extends Origin {
    * higher actual number shows that the signer had missed a removal, which then prevails.
    */
   readonly knew?: number | undefined;
-  /** In v3: the id of the succession whose owner the author accepts. */
+  /** In v3: the id of the succession that named the owner whom this statement's author recognises. */
   readonly reign?: string;
 }
 
@@ -83,7 +83,10 @@ export interface NewSecret extends Origin {
   readonly replaces: readonly string[];
   /** The first 8 bytes of the id of each grant that the author knew to have ended. See `key-access.ts`. */
   readonly out?: Uint8Array | undefined;
-  /** In v3: by grant id, the `count` of the newest {@link Forget} signed under that grant that the author knew. */
+  /**
+   * In v3: the garbage collections that the author knew of. For each grant id, the Lamport timestamp of the newest
+   * {@link Forget} statement signed under that grant.
+   */
   readonly forgot?: ReadonlyMap<string, number> | undefined;
 }
 
@@ -159,11 +162,11 @@ export interface SignedStatement<S extends Statement = Statement> {
  * choice).
  */
 export const MAX_PER_GRANT = 128;
-/** The most statements that a `secret` can replace: two for each of 256 devices. */
+/** The most earlier `secret` statements that one key rotation can replace: two for each of 256 devices. */
 export const MAX_REPLACED = 512;
 /**
  * In v2: the most statements of each type that count under one grant. Of `profile`, `secret` and unknown types the
- * newest stay, and their quotas leave room for those that a removal lists in `keeps`.
+ * newest stay, and their quotas leave room for older ones that a removal of the device has declared still valid.
  */
 export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   add: MAX_PER_GRANT,
@@ -175,7 +178,8 @@ export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
 };
 
 /**
- * Orders statements by `count`, and then by id. Counts are equal if two devices sign concurrently, or if one cheats.
+ * Orders statements by their Lamport timestamp, and then by id. Timestamps are equal if two devices sign concurrently,
+ * or if one cheats.
  */
 export function byAge(a: SignedStatement, b: SignedStatement): number {
   return a.statement.count - b.statement.count || (a.id < b.id ? -1 : 1);

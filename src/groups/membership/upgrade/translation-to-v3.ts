@@ -30,8 +30,9 @@ export function translated(roster: V1Roster, statements: Iterable<SignedStatemen
   const byId = new Map(all.map((one) => [one.id, one]));
   const byPlace = groupBy(all, ({ statement }) => statement.place);
   /**
-   * Translates an id in a removal's `keeps`. In v3 a removal also ends the link keys that its target granted, so a kept
-   * link key needs its own statements kept, too.
+   * Translates one id in a removal's `keeps`, the list of the removed device's statements that stay valid. In v3 a
+   * removal also ends the link keys that its target granted. So if the id is the grant of a link key, the statements
+   * that this key signed have to be listed, too.
    */
   const withDependents = (id: string): readonly string[] => {
     const one = byId.get(id);
@@ -59,7 +60,10 @@ function impliedAgreement(
   return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
 }
 
-/** Translates an `add`. The decoder of v2 drops the `link` of a link key, which v3 needs, so this reads it again. */
+/**
+ * Translates an `add`. The grant of a link key names its invite link in the field `link`. v3 needs that field and the
+ * decoder of v2 drops it, so it is read from the signed bytes again.
+ */
 function grantOf(add: SignedStatement<Add>): SignedStatement {
   const { link } = add.statement.isKey === true ? (bodyOf(add.signed) as { readonly link?: unknown }) : {};
   return { ...add, statement: { ...add.statement, reign: CREATION, ...(isBytes(link) && { link }) } };

@@ -16,7 +16,7 @@ import { translated } from './translation-to-v3.ts';
 
 export class UpgradedMembershipLog extends V3MembershipLog {
   #v1: V1Roster = new V1Roster(this.roster.creator);
-  /** The v2 statements of which a translation is stored, by id. */
+  /** The original v2 statements whose translations into v3 are in the membership log, by id. */
   #v2: ReadonlyMap<string, SignedStatement> = new Map();
   /** The ids of all statements that were translated from v1 or v2, to tell them from those signed under v3. */
   #translated: ReadonlySet<string> = new Set();
@@ -37,7 +37,10 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return super.isSpare(device) && !this.hasProfile(device);
   }
 
-  /** Whether the device has signed no v3 profile: a translated one names no reign. Spare keys never sign one. */
+  /**
+   * Whether the device has yet to sign a profile under v3. A profile that was translated from v1 or v2 is recognised by
+   * its missing `reign` field. The spare keys of backups never sign a profile, and are exempt.
+   */
   isBehind(device: PeerId): boolean {
     return this.roster.profileBy(device)?.reign === undefined && !this.isSpare(device);
   }
@@ -72,7 +75,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Evaluates the translations together with the v3 statements.
+   * Translates the v1 and v2 statements into v3, and evaluates them together with those that were signed under v3.
    * @returns whether anything changed
    */
   #evaluate(v2: readonly SignedStatement[], v3: readonly SignedStatement[]): boolean {
@@ -86,8 +89,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Merges v1 statements. The rules of v1 evaluate them, and drop those that a v1 removal invalidates. So a statement
-   * that v3 would refuse must not reach these rules.
+   * Merges v1 statements. The rules of v1 evaluate them first, and drop for good those that a v1 removal invalidates.
+   * So statements that v3 would refuse are filtered out beforehand, or a refused removal could still take effect.
    * @returns whether anything changed
    */
   #mergeV1(given: readonly SignedV1Statement[]): boolean {
@@ -131,8 +134,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Whether this is a further v1 profile of a reader or non-member. A v1 profile names the device's person, so a second
-   * one could take the device out of a removal or a restriction.
+   * Whether this is a v1 profile by a reader or a non-member that has signed one before. A v1 profile says which person
+   * a device belongs to, so with a second one the device could escape a removal or a restriction of its person.
    */
   #isRewrite({ by, statement }: SignedV1Statement): boolean {
     const isBound = !this.isIn(by) || this.roles.roleOf(by) === 'reader';

@@ -24,8 +24,8 @@ export function translateV1(roster: V1Roster): TranslatedV1 {
 }
 
 /**
- * Translates a grant into an `add` and, for a claimed device, an `agree`. The grant's depth in the tree of inviters
- * serves as the Lamport timestamp `count`, which v1 lacks.
+ * Translates a v1 grant into a v2 `add` and, if the device belongs to its inviter's person, the `agree` that confirms
+ * this. The grant's depth in the tree of inviters serves as the Lamport timestamp `count`, which v1 lacks.
  */
 function* entryOf(
   { add: id, device, person, above }: V1Grant,
@@ -39,7 +39,8 @@ function* entryOf(
   yield { ...add, statement: { type: 'add', place: up.add, count, device, isOwn, name } };
   const agreement = roster.lastOf(device, 'profile');
   if (!isOwn || agreement === undefined) return;
-  // A device with two grants has only one profile, so the id of the `agree` is derived from the grant's.
+  // The device's v1 profile stands in for the `agree`. A device with two grants needs two of those and has only one
+  // profile, so the id of the `agree` is derived from the grant's id.
   const { signed } = agreement;
   yield {
     id: `${id.slice(16)}${id.slice(0, 16)}`,

@@ -28,7 +28,10 @@ export type V1Statement =
    * 8aa7245 accepts.
    */
   | { readonly type: 'profile'; readonly person: PeerId; readonly name: string; readonly at: number }
-  /** The person's name with all characters. It counts while its plain form equals the name in the profile. */
+  /**
+   * The person's name with all its characters. It is used only while it equals the name in the profile once it is
+   * reduced to the characters that release 8aa7245 accepts.
+   */
   | { readonly type: 'name'; readonly name: string; readonly at: number }
   /** A type that this release does not know. The statement is stored and forwarded, and has no effect. */
   | { readonly type: 'unknown'; readonly at: number };
@@ -162,8 +165,8 @@ export class V1Roster {
   }
 
   /**
-   * The person's name: the one in their newest `name` statement if that reduces to {@link plainNameOf}, and otherwise
-   * the plain name.
+   * The person's name. The profile has it reduced to the characters that release 8aa7245 accepts. The full name, from
+   * the newest `name` statement, is returned if it matches that reduced one, and otherwise the reduced one.
    */
   nameOf(person: PeerId): string {
     const plain = this.plainNameOf(person);
@@ -271,8 +274,8 @@ export class V1Roster {
 }
 
 /**
- * Finds all grants from the creator downwards, since apart from its own device, only the direct and indirect inviters
- * can end a grant.
+ * Evaluates all grants from the creator downwards. One pass suffices, since a grant can be ended only by its own
+ * device, or by its direct and indirect inviters, which are evaluated before it.
  * @param sorted by id, so that all members get the same result
  */
 function grantsIn(

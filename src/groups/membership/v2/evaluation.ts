@@ -148,7 +148,8 @@ function claimsOf(
 }
 
 /**
- * Puts removals first, the newest leading: only the newest removal of a device counts, so it also has to win a cycle.
+ * Orders one device's statements by their priority in conflicts: removals first, the newest leading. Only its newest
+ * removal of a device counts, so that one must also win when removals exclude each other in a cycle.
  */
 function removalsFirst(statements: readonly SignedStatement[]): readonly SignedStatement[] {
   const isRemoval = ({ statement }: SignedStatement): boolean => statement.type === 'remove';

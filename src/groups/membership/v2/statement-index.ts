@@ -27,7 +27,10 @@ export class StatementIndex {
     }
   }
 
-  /** Whether a statement is an `add` that claims a device which has agreed. */
+  /**
+   * Whether a statement is an `add` by which a person admits a device as their own, and that device has confirmed it
+   * with an `agree` statement.
+   */
   isOwn({ id, statement }: SignedStatement): boolean {
     return (
       statement.type === 'add' &&
@@ -53,8 +56,8 @@ export class StatementIndex {
   }
 
   /**
-   * The statements signed under a grant, limited to the quota of each type. Those that another device's removal lists
-   * in `keeps` get the quota first.
+   * The statements signed under a grant, limited to the quota of each type. Those that another device's removal
+   * declares still valid get the quota first.
    */
   at(place: string, device: PeerId): readonly SignedStatement[] {
     return once(this.#found, place, () => this.#at(place, device));
@@ -76,7 +79,10 @@ export class StatementIndex {
       .sort(byAge);
   }
 
-  /** The seniority of the author's grant within its person: the `count` of its `add`, or 0 for the first grant. */
+  /**
+   * The seniority of a statement's author among the devices of its person: the Lamport timestamp of the `add` that
+   * admitted it, or 0 for the person's first device.
+   */
   #since({ statement: { place } }: SignedStatement): number {
     const add = this.#all.get(place);
     return add !== undefined && this.isOwn(add) ? add.statement.count : 0;

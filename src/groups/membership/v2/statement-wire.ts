@@ -10,7 +10,10 @@ import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
 import { CREATION, MAX_REPLACED, MAX_PER_GRANT } from '../statement-types.ts';
 import type { SignedStatement, Statement } from '../statement-types.ts';
 
-/** The most ids in a removal's `keeps`: all that a device can sign, with room to spare. */
+/**
+ * The most statements of the removed device that a removal can list as still valid: all that a device can sign, with
+ * room to spare.
+ */
 const MAX_KEPT: number = 4 * MAX_PER_GRANT;
 /** The most grants of one device that a removal can end. */
 const MAX_ENDS = 64;
@@ -27,8 +30,8 @@ const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
 const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === BOX_KEY_BYTES));
 
-// Malformed `knew` and `out` fields are ignored: releases that do not know them count the statement whatever they hold,
-// and all releases must agree.
+// The optional fields `knew` and `out` only affect who gets the group key, and are ignored if malformed. Releases that
+// do not know them count the statement whatever they hold, and all releases must agree on the members.
 const known = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('add'),

@@ -37,7 +37,8 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   isSpare(device: PeerId): boolean {
-    // A device with a v1 profile is no spare key, even without a v2 profile: it has yet to update.
+    // A backup's spare key is recognised by having no profile. A device with only a v1 profile is a real device that
+    // has yet to update.
     return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 

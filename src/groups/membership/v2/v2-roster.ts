@@ -110,23 +110,26 @@ export class V2Roster extends BaseRoster {
   /**
    * Drafts a removal.
    * @param upTo the number of the device's last message that still counts
-   * @param unseen ids of statements by the device that nobody has seen yet, and that count all the same
+   * @param unseen ids of statements by the device that are to stay valid although no member has seen them yet, such as
+   *   a grant that exists only in a backup file
    */
   removal(by: PeerId, device: PeerId, upTo: number, unseen: readonly string[] = []): Removal {
     const ends = this.state.grants.filter((grant) => grant.device === device).map(({ add }) => add);
-    // `keeps` omits the grants of the device's unused link keys, so that they end with the device. It also omits the
-    // device's removal of `by`, since the device may be stolen.
+    // The removal lists the device's statements that stay valid. The list omits the grants of its unused link keys, so
+    // that they end with the device. It also omits the device's own removal of the signer, since the device may be
+    // stolen.
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
-    // A goodbye may reach a member without the newest removal that its author signed for some device. So the goodbye
-    // also keeps the earlier removals that the newest one replaced.
+    // If this device is leaving, its goodbye also lists as valid its older removals that a newer one has replaced. A
+    // member may get the goodbye without the newer removal, and the older one must then still count.
     const replaced = this.statements.filter(({ statement }) => by === device && statement.type === 'remove');
     const keeps = [...this.state.counted.values(), ...replaced]
       .filter((one) => one.by === device && !unused.has(one.id))
       .filter(({ statement }) => statement.type !== 'remove' || statement.device !== by)
       .map(({ id }) => id);
-    // An earlier removal of the device may keep statements that have not arrived here.
+    // An earlier removal of the device may list statements as valid that have not arrived here. The new one lists them,
+    // too.
     const known = this.endsOf(device).flatMap(({ statement }) => (statement.type === 'remove' ? statement.keeps : []));
     const more = [...unseen, ...known].filter((id) => !this.has(id));
     return { type: 'remove', ...this.origin(by), device, ends, keeps: [...new Set([...keeps, ...more])], upTo };
@@ -185,8 +188,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * A grant of the device with quota left for a `secret` statement. The `secret` statements that a removal lists in
-   * `keeps` use up the quota, even if that removal is overruled.
+   * A grant of the device with quota left for a `secret` statement. Those `secret` statements that a removal of the
+   * device lists as still valid use up the quota, even if that removal does not count.
    */
   #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
     const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {
@@ -203,8 +206,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * The devices whose removal `by` should confirm with one of its own. They are out only by their own goodbye, or by a
-   * removal from a junior device of their person, so they could undo it.
+   * The departed devices that `by` should remove once more, with a removal of its own. They are out only by their own
+   * goodbye, or by a removal from a device of their person that was admitted after them, so they could undo it.
    */
   toConfirm(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);

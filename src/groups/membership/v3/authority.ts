@@ -4,7 +4,10 @@ import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /** The owner, the admins and the invite policy, as a succession and the charters of its reign set them. */
 export interface RoleTerms {
-  /** The id of the succession, or `CREATION`. */
+  /**
+   * The id of the succession that named this owner, or the constant `CREATION` if no succession has replaced the
+   * creator.
+   */
   readonly reign: string;
   readonly owner: GrantNode;
   readonly admins: ReadonlySet<GrantNode>;
@@ -16,7 +19,7 @@ export class Authority {
   readonly #tree: GrantTree;
   readonly #restrictionsOf: (person: GrantNode) => readonly SignedStatement<Restriction>[];
 
-  /** @param restrictionsOf finds the restrictions of a person that no `release` has ended */
+  /** @param restrictionsOf finds the restrictions that still make a person a reader */
   constructor(
     tree: GrantTree,
     terms: RoleTerms,
@@ -57,8 +60,8 @@ export class Authority {
 
   /**
    * Whether the person may invite.
-   * @param add the id of an `add` that exists already, which stays allowed if each restriction of the person lists it
-   *   in `keeps`
+   * @param add the id of an `add` that exists already. A reader's `add` stays allowed if each restriction of the reader
+   *   lists it as still valid
    */
   mayInvite(person: GrantNode, add: string = ''): boolean {
     if (this.isOfficer(person)) return true;

@@ -41,8 +41,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
   if (draft.type === 'succession') {
     keepLine(author);
-    // A device that was offline follows one handover after the other, so the earlier ones must go on counting: list
-    // them in `keeps`.
+    // A device that was offline learns the new owner by accepting one handover after the other. So the new succession
+    // lists the earlier ones as still valid.
     for (const one of counted.values()) if (one.statement.type === 'succession' && state.pinned.has(one.id)) keep(one);
   }
   const voids = new Set([
@@ -51,8 +51,9 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
     ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);
-  // The `keeps` of an earlier charter or succession may also have protected a statement from a removal of its author. A
-  // trial evaluation finds such statements, and each round adds more of them to `keeps`.
+  // An earlier charter or succession may also have protected a statement from a removal of its author, by listing it as
+  // valid (`keeps`). The draft must do the same. Each round evaluates the draft on trial, and adds the statements that
+  // would stop counting to its list.
   for (;;) {
     const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
     const unsigned = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };

@@ -65,7 +65,7 @@ export class V3State implements MembershipState {
   readonly #releases = new Map<string, SignedStatement<Release>[]>();
   #adds = 0;
 
-  /** @param reign the id of the succession that this node follows */
+  /** @param reign the id of the succession that named the owner whom this node recognises */
   constructor(tree: GrantTree, reign: string) {
     this.tree = tree;
     const pins = pinsOf(tree, tree.statements.get(reign));
@@ -216,8 +216,8 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * Lists the grants that count. Claims that the device has not confirmed with `agree` come last, since a device shows
-   * under its first grant that has not ended, and any member can claim it.
+   * Lists the grants that count. A device shows under its first grant that has not ended, and any member can sign a
+   * grant that claims the device as its own. So such grants come last, unless the device has confirmed them.
    */
   #listGrants(): readonly EvaluatedGrant[] {
     const all = [...this.tree.people.values()].flat().filter((grant) => this.exists(grant));
@@ -249,7 +249,8 @@ export class V3State implements MembershipState {
   }
 
   #listStored(): ReadonlyMap<string, SignedStatement> {
-    // A proposal is valid only together with the statements in its `keeps`, so a `forget` must not discard them.
+    // A proposal of a new owner is valid only together with the statements that it lists in `keeps`, so garbage
+    // collection must not discard them.
     for (const { id, statement } of this.proposals)
       for (const kept of [id, ...statement.keeps]) this.#discarded.delete(kept);
     const stored = new Map<string, SignedStatement>();

@@ -10,21 +10,21 @@ import type { GrantNode } from './grant-tree.ts';
 import { isForgettable, isRemoval } from './per-person-evaluation.ts';
 
 /**
- * The most former members whose messages one device keeps valid. In a group with {@link MANY_GRANTS} grants or more,
- * {@link MIN_FORMER_AUTHORS} applies (our choice).
+ * The most former members whose grants a device exempts from garbage collection, so that their messages still count. In
+ * a group with {@link MANY_GRANTS} grants or more, {@link MIN_FORMER_AUTHORS} applies (our choice).
  */
 export const MAX_FORMER_AUTHORS = 128;
 const MIN_FORMER_AUTHORS = 16;
 const MANY_GRANTS = 1_024;
 /**
- * The fewest statements that one `forget` drops (our choice). A `forget` lists every statement that stays, so dropping
- * fewer would not pay.
+ * The fewest statements that one garbage collection drops (our choice). Its `forget` statement lists every statement
+ * that stays, so dropping fewer would save no space.
  */
 export const FORGET_BATCH = 32;
 
 /**
- * The ids of the statements that a new `forget` under this grant must retain. `undefined` if there is too little to
- * drop.
+ * Plans a garbage collection of the statements that were signed under this grant.
+ * @returns the ids of those to retain, for the `forget` statement to list. `undefined` if there is too little to drop
  */
 export function keepsToForget(state: V3State, grant: GrantNode): readonly string[] | undefined {
   const { tree, counted, pinned } = state;
@@ -38,8 +38,8 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
     return found;
   };
   const adds = own.filter(({ statement }) => statement.type === 'add');
-  // Members refuse an invite link's unused keys once somebody who used the link is removed. So the link's users must
-  // not be forgotten while it has unused keys.
+  // Members refuse an invite link's unused keys once somebody who used the link is removed. So the grants of the link's
+  // users are exempt from garbage collection while the link has unused keys.
   const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
@@ -47,8 +47,9 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const authors = gone.filter((add) => below(add).some((one) => state.admits(one, 1)));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
-  // Retain the removals of people whose grants a restriction lists in `keeps`. Otherwise the reader who admitted them
-  // could undo its `forget`, and so readmit them.
+  // A restriction lists the grants that its reader had signed and that stay valid. The removals of those grants are
+  // retained. Otherwise the reader could undo its own garbage collection, and the grants would return without their
+  // removals.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
   );
@@ -65,7 +66,10 @@ function linksOf({ statement }: SignedStatement): readonly string[] {
   return 'link' in statement && isBytes(statement.link) ? [statement.link.join()] : [];
 }
 
-/** Whether a removal, a restriction or a release has no effect any more, so that a `forget` can drop it. */
+/**
+ * Whether a removal, a restriction or the release from a restriction has no effect any more, so that garbage collection
+ * can drop it.
+ */
 function isSpent(state: V3State, { id, statement }: SignedStatement): boolean {
   const { tree } = state;
   if (statement.type === 'remove') return statement.isRevocation !== true;

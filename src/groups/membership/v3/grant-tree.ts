@@ -103,8 +103,8 @@ export class GrantTree {
   }
 
   /**
-   * The statements that a `keeps` list makes count ("pins"): each listed statement whose grant, and all ancestors of
-   * that grant, are listed, too.
+   * The statements that a charter or a succession forces to count ("pins") by listing their ids. A listed statement
+   * qualifies only if the grant that it was signed under, and all ancestors of that grant, are listed, too.
    */
   pinnedBy(ids: Iterable<string>): readonly SignedStatement[] {
     const listed = new Set(ids);

@@ -18,8 +18,8 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
-  // An offline device needs the oldest handover first. Those that it has accepted count through the `keeps` of the
-  // current succession, and use no quota.
+  // The oldest successions stay, since a device that was offline has to accept handovers in order. Those that a device
+  // has already accepted use no quota: the current succession lists them as valid.
   succession: 16,
   agree: -1,
   forget: -1,
@@ -56,7 +56,8 @@ export function standingOf(
   ]);
   const ids = new Set(all.map(({ id }) => id));
   const goodbyes = all.filter((one) => tree.placeOf(one).isKey && kindOf(tree, one) === 'goodbye');
-  // Two people have used one link key, so neither gets in. A link key cannot claim devices, so all these goodbyes are
+  // A link key signs one goodbye after it has admitted somebody. Two goodbyes show that two people have used the key,
+  // so only the goodbyes count, and neither person gets in. A link key has no other devices, so all these goodbyes are
   // under one grant.
   if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
   const attackedBy = (removal: SignedStatement): readonly string[] => {
@@ -81,8 +82,9 @@ function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);
   const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
   let root = undecided[0]!;
-  // Search from each unreached statement in turn. No earlier search reaches the root of the last search, so all that
-  // this root depends on also depends on the root.
+  // This finds a mother vertex: search from each statement that no search has reached yet, along the edges to the
+  // statements that it affects. No earlier search reached the root of the last search, so any statement that affects
+  // this root is in one cycle with it.
   for (root of unreached.values()) {
     const reached = [root];
     const reach = (id: string): void => {
@@ -98,7 +100,10 @@ function firstOfCircle(undecided: readonly Claim[]): Claim {
   return root;
 }
 
-/** Whether garbage collection can drop this statement: a `forget` discards it unless it is listed in `keeps`. */
+/**
+ * Whether garbage collection can drop this statement. If so, its author's next `forget` statement discards it, unless
+ * that lists it among the statements to retain.
+ */
 export function isForgettable(tree: GrantTree, { statement }: SignedStatement): boolean {
   if (statement.type === 'remove') return tree.targetsOf(statement).length === 0;
   return statement.type === 'add' ? !statement.isOwn : statement.type === 'restrict' || statement.type === 'release';
@@ -106,7 +111,8 @@ export function isForgettable(tree: GrantTree, { statement }: SignedStatement): 
 
 /**
  * Filters one grant's statements by its newest `forget` (garbage collection), and by the quota of each kind.
- * @param standing the statements of one grant that survived {@link standingOf}, the oldest first
+ * @param standing the statements of one grant that survived the conflicts between its person's devices, the oldest
+ *   first
  * @returns the statements that remain
  */
 export function retainedOf(tree: GrantTree, standing: readonly SignedStatement[]): ReadonlySet<SignedStatement> {

@@ -56,8 +56,8 @@ export class RoleStatements {
    */
   *setRole(devices: readonly PeerId[], role: MemberRole, lastOf: LastOf): Iterable<object> {
     const people = this.#roles.peopleOf(devices).map(({ id }) => id);
-    // Release before any other change, even for the owner: a reader who has taken the group over is the owner, and
-    // still restricted.
+    // Lift the person's restrictions before any other change, even for the owner: a reader who has taken the group over
+    // is the owner, and still restricted.
     if (role !== 'reader') yield* this.#roles.release(devices, lastOf);
     for (const statement of this.#setRole(people, role, lastOf)) yield bodyFor(statement);
   }
@@ -79,7 +79,7 @@ export class RoleStatements {
     if (inviters !== this.#roles.inviters) yield bodyFor(this.#charter(this.#admins, inviters));
   }
 
-  /** Proposes the local user as the owner. This device follows its own proposal. */
+  /** Proposes the local user as the owner. This device accepts its own proposal at once. */
   *propose(): Iterable<object> {
     const { id } = this.#roster.grantsOf(this.#our)[0]!.person;
     const before = this.#roles.proposals;

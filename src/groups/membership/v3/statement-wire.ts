@@ -31,8 +31,8 @@ const grant = z.pipe(
 );
 const number = z.int().check(z.minimum(0));
 const ids = z.array(id);
-// The set of visible characters changes with Unicode, so it must not decide whether a statement counts. An invalid name
-// becomes `?`.
+// A person's name may have only visible characters. That set changes with the Unicode version, so it must not decide
+// whether a statement counts. An invalid name becomes `?` instead.
 const name = z.pipe(
   z.string().check(z.refine((text) => encoder.encode(text).length <= MAX_NAME_BYTES)),
   z.transform((text) => (isPersonName(text) ? text : '?')),
@@ -102,7 +102,8 @@ function statementIn(body: unknown, length: number): Statement | undefined {
   }
   const read = known.safeParse(body).data;
   if (read?.type !== 'remove' && read?.type !== 'expel') return read;
-  // The code that v2 and v3 share knows only one type of removal, so an `expel` becomes a `remove` with `last`.
+  // On the wire, `expel` removes all devices of a person. The code that v2 and v3 share knows only the type `remove`,
+  // so an `expel` becomes a `remove` whose field `last` has each device's last message that counts.
   const { grant: target, last: upTo, ...rest } = read;
   return {
     ...rest,

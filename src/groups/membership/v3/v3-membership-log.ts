@@ -41,9 +41,10 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   }
 
   /**
-   * Extends the proof for a non-member by the statements that name the owner and the admins, without which the peer
-   * cannot judge a grant or a removal. If the succession that this device follows does not count at the peer, this
-   * device's profile makes it a proposal there. Otherwise the peer would never learn why it gets no data.
+   * The statements that a non-member may get. In v3 they include those that name the owner and the admins, without
+   * which the peer cannot judge a grant or a removal. They also include this device's profile, which names the owner
+   * that this device recognises. A peer that recognises another owner then sees this one as a proposal, and would
+   * otherwise never learn why it gets no data.
    */
   override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
     const { termsProof, forgetProof, reign = CREATION } = this.roster;

@@ -75,8 +75,8 @@ export class V3RoleView implements Roles {
   }
 
   /**
-   * The people who have these devices. A claim that a device has not confirmed with `agree` counts only if the device
-   * has no other grant.
+   * The people who have these devices. A grant that claims a device for a person, and that the device has not
+   * confirmed, is considered only if the device has no other grant.
    */
   peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
     const grants = devices.flatMap((device) => {

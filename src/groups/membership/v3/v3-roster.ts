@@ -31,8 +31,8 @@ const RESERVED_REMOVALS: number = MAX_OPEN;
  */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
 /**
- * The most ids in a removal's `keeps`, so that the statement also has room for the last sequence numbers of 256
- * devices. Only a device that floods the membership log has more statements.
+ * The most statements that a removal lists as still valid, so that it also has room for the last sequence numbers of
+ * 256 devices. Only a device that floods the membership log has signed more.
  */
 const MAX_KEPT = 3_500;
 
@@ -55,8 +55,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Evaluates the membership log anew with these statements.
-   * @param lasting the stored statements that stay
+   * Evaluates the membership log anew with these statements added.
+   * @param lasting the already stored statements to include. By default, all
    * @returns whether anything changed
    */
   merge(statements: readonly SignedStatement[], lasting: readonly SignedStatement[] = this.statements): boolean {
@@ -94,13 +94,18 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /** The `count` of the newest stored `forget` signed under each grant, by grant id. */
+  /**
+   * The Lamport timestamp of the newest garbage collection (`forget` statement) signed under each grant, by grant id.
+   */
   get #forgets(): ReadonlyMap<string, number> {
     const all = this.statements.filter(({ statement }) => statement.type === 'forget');
     return new Map(all.map(({ statement: { place, count } }) => [place, count]));
   }
 
-  /** The `count` of each `forget` that a current secret names and that has not arrived, by grant. */
+  /**
+   * The garbage collections (`forget` statements) that a current `secret` statement refers to and that have not
+   * arrived: their Lamport timestamps, by grant id.
+   */
   get #awaitedForgets(): ReadonlyMap<string, number> {
     const known = this.#forgets;
     const named = this.current.flatMap(({ statement }) => [...(statement.forgot ?? [])]);
@@ -108,8 +113,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * A device's grants that have not ended: the highest role first, and claims that it has not confirmed with `agree`
-   * last.
+   * A device's grants that have not ended, the highest role first. Grants that claim the device for a person, and that
+   * it has not confirmed, come last.
    */
   grantsOf(device: PeerId): readonly GrantNode[] {
     const { state } = this;
@@ -128,7 +133,7 @@ export class V3Roster extends BaseRoster<V3State> {
 
   /**
    * The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. The timestamp exceeds those of
-   * the device and its person, since a `forget` and the quotas go by age.
+   * the device and its person, since garbage collection and the quotas choose statements by their age.
    */
   override origin(by: PeerId, place: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
     const { tree } = this.state;
@@ -153,8 +158,8 @@ export class V3Roster extends BaseRoster<V3State> {
   mayAdd(by: PeerId, isOwn: boolean = false): boolean {
     const { grants } = this.state;
     const hasRoom = grants.length < MAX_GRANTS / 2 && grants.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
-    // A device claims only half as many own devices as the limits allow: backups hold grants that nobody has seen yet,
-    // and these need room, too.
+    // A person admits only half as many devices of their own as the limits allow: backups hold grants that nobody has
+    // seen yet, and these need room, too.
     const [grant] = this.grantsOf(by);
     const claims = grant === undefined ? 0 : this.state.tree.claimedBy(grant.claimant).length;
     const hasQuota = isOwn
@@ -163,7 +168,10 @@ export class V3Roster extends BaseRoster<V3State> {
     return hasRoom && hasQuota && grant?.isUnanswered === false;
   }
 
-  /** The remaining quota of removals plus one, since a goodbye has a quota of its own. */
+  /**
+   * How many more removals the device can sign: its remaining quota, plus one for its goodbye, which has a separate
+   * quota.
+   */
   removalsLeft(by: PeerId): number {
     return this.isIn(by) ? this.#left(by, 'remove') + 1 : 0;
   }
@@ -189,7 +197,7 @@ export class V3Roster extends BaseRoster<V3State> {
    * Drafts the next statement that removes these devices. If they are all of a person's devices, it is one `expel`
    * statement for the whole person.
    * @param devices each with the number of its last message that counts. The author's own device comes last
-   * @param unseen ids of grants for backups that go on working
+   * @param unseen ids of grants that exist only in backup files, and are to stay valid after the removal
    */
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
     const { state } = this;
@@ -230,8 +238,9 @@ export class V3Roster extends BaseRoster<V3State> {
     const seen = withKeys.flatMap(({ statements }) =>
       statements.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
     );
-    // A removal that confirms a goodbye also keeps the statements that the goodbye keeps and that have not arrived
-    // here: grants of backups, and statements that the goodbye overtook in a sealed box.
+    // A removal that confirms a goodbye also lists as valid the statements that the goodbye lists and that have not
+    // arrived here. Those are grants that exist only in backups, and statements still on their way because the goodbye
+    // came ahead of them through a mailbox.
     const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
     const others = grants.filter(({ add, device }) => device === from.device && add !== from.id);
@@ -294,7 +303,10 @@ export class V3Roster extends BaseRoster<V3State> {
     return undefined;
   }
 
-  /** Drafts the `forget` that is due, provided that it leaves the group key as it is and that key is not stale. */
+  /**
+   * Drafts a `forget` statement, which garbage-collects this device's obsolete statements, if one is due. Drafts none
+   * if it would change the group key, or while that key needs a rotation.
+   */
   forget(by: PeerId): Forget | undefined {
     const [grant] = this.grantsOf(by);
     const keeps = grant && keepsToForget(this.state, grant);
@@ -314,8 +326,9 @@ export class V3Roster extends BaseRoster<V3State> {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const place = this.signingGrantOf(by);
     const out = this.access.outFor(place);
-    // Do not repeat the announcement of a missing `forget` at this device's grant or its ancestors. As with `out`, a
-    // false announcement then ends when one of its victims rotates the group key.
+    // A `secret` statement announces the garbage collections (`forget`) that its author has heard of, and members
+    // withhold the key from grants that a missing one may have dropped. Missing ones under this device's grant or its
+    // ancestors are not announced again. So a false announcement ends when a device that it locks out rotates the key.
     const above = new Set(lineOf(place).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
@@ -334,8 +347,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Each counting `forget`, preceded by its dependencies. They tell a device whose grant was garbage-collected that it
-   * is no member.
+   * Each garbage collection (`forget` statement) that counts, preceded by the statements that it depends on. They prove
+   * to a device whose grant was garbage-collected that it is no member.
    */
   get forgetProof(): readonly SignedStatement[] {
     return this.withDependencies(this.counted('forget'));
