@@ -18,15 +18,21 @@ import { listOf } from './wire.ts';
 
 /** The name of the anti-entropy replica that fetches holes: app entries that are known to exist, and are missing. */
 export const APP_HOLES = 'app-holes';
-/** The database key of the newest revoked entries, which are saved for agents that did not run at the time. */
+/**
+ * The database key of the newest app entries that stopped counting because their author was removed. They are saved so
+ * that an app that was not running at the time can still be told.
+ */
 const REVOKED = 'revoked';
-/** The most bytes of revoked entries that are saved (our choice: thousands of small entries). */
+/**
+ * The most bytes saved of app entries that stopped counting because their author was removed (our choice: thousands of
+ * small entries).
+ */
 const MAX_REVOKED_BYTES: number = 2 ** 20;
 /** The share of `limits.maxSavedBytes` up to which this device writes app entries. The chat may take half. */
 const WRITE_SHARE = 1 / 4;
 /**
- * The share of `limits.maxSavedBytes` up to which this device stores app entries of others. It is above `WRITE_SHARE`,
- * since concurrent writers can exceed that quota together.
+ * The share of `limits.maxSavedBytes` up to which this device stores app entries of others. It is above the share at
+ * which a device stops writing its own, since concurrent writers can exceed that quota together.
  */
 const STORE_SHARE = 3 / 8;
 /** The most missing app entries that one request names (our choice: they fit one anti-entropy message). */
@@ -58,11 +64,11 @@ export class AppEntryManager {
   pendingBytes = 0;
   readonly #port: AppEntriesPort;
   /**
-   * The values that this object has written under `appBlocksKey` and `closedBlocksKey`, by database key. They are
-   * cached, since `saved` shows a write only after its event.
+   * The lists that this object has saved, by database key. Each names the storage blocks of an author that hold only
+   * app entries. They are cached, since the saved values show a write only after its event has ended.
    */
   readonly #blocks = new Map<string, readonly number[]>();
-  /** Authors for whom {@link appBlocksKey} is known to be saved. */
+  /** Authors who are already recorded on disk as having written app entries. */
   readonly #marked = new Set<PeerId>();
   /** Entries that the current event has added. */
   readonly #added: Entry[] = [];
@@ -103,7 +109,10 @@ export class AppEntryManager {
     return (this.#port.saved.get(REVOKED) ?? []) as readonly Uint8Array[];
   }
 
-  /** Adds the number of this device's last app entry to a new message, so that receivers can detect a hole. */
+  /**
+   * Adds the sequence number of this device's last app entry to a new message, so that a receiver notices if it lacks
+   * that entry.
+   */
   linked(fields: MessageFields): MessageFields {
     const previousApp = this.log.lines.get(this.#port.our)?.at(-1)?.number;
     return previousApp === undefined ? fields : Object.assign({}, fields, { previousApp });
@@ -135,7 +144,10 @@ export class AppEntryManager {
     this.#port.outcome().saves.push([REVOKED, newest(all, MAX_REVOKED_BYTES)]);
   }
 
-  /** Reports added and revoked entries, and a change of {@link isComplete}. Call it at the end of each event. */
+  /**
+   * Reports the app entries that were added or stopped counting, and whether any known entry is missing, if that has
+   * changed. Call it at the end of each event.
+   */
   flush(): void {
     const { isComplete } = this;
     this.pendingBytes = 0;
@@ -199,8 +211,9 @@ export class AppEntryManager {
   }
 
   /**
-   * Adds a block's index to the saved list under `key`, or removes it. Removal is needed because a block may be rebuilt
-   * from other entries, when a removed member has reused its sequence numbers.
+   * Adds the index of a storage block (256 messages of one author) to the saved list under `key`, or removes it.
+   * Removal is needed because a block may be rebuilt from other entries, when a removed member has reused its sequence
+   * numbers.
    */
   #note(key: string, index: number, isListed: boolean): void {
     const indexes = this.#blocksAt(key) ?? [];

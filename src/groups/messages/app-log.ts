@@ -9,13 +9,16 @@ import type { PeerId } from '../../base/ids.ts';
 import { BLOCK } from './storage-blocks.ts';
 import { lowerBound, withNumber } from './sorted-entries.ts';
 
-/** An app entry is encoded as an edit of a message whose id has this prefix. No real message has such an id. */
+/**
+ * Marks an app entry, which an app in the group writes to the message log. Such an entry is encoded as an edit of a
+ * message whose id has this prefix. No real message has such an id, so the edit changes nothing in the chat.
+ */
 export const APP_ENTRY = '~';
 /** The most missing app entries that are tracked for one author (our choice: only a malicious author causes more). */
 const MAX_HOLES = 1_024;
 /**
- * A placeholder sequence number for all missing entries past {@link MAX_HOLES}. No entry has it, so the log counts as
- * incomplete until the next start recomputes the holes.
+ * A placeholder sequence number that stands for all missing app entries beyond the {@link MAX_HOLES} that are tracked.
+ * No entry has it, so the app log counts as incomplete until the next start works out anew which are missing.
  */
 const UNLISTED = 0;
 /** The storage overhead of an entry, in bytes. */
@@ -28,7 +31,10 @@ interface Logged {
   readonly size?: number;
 }
 
-/** A saved block with only app entries, none of which names a file. It is not decoded until `open` is called. */
+/**
+ * A storage block (256 consecutive entries of one author under one database key) with only app entries, none of which
+ * names a file. It is not decoded until `open` is called.
+ */
 export interface ClosedBlock<E> {
   /** The number of the block's first entry. */
   readonly number: number;
@@ -43,11 +49,11 @@ export function isOfApp({ changes }: { readonly changes?: { readonly id: string 
 
 export class AppLog<E extends Logged> {
   /**
-   * The decoded app entries, without those still in a {@link ClosedBlock}, by author, sorted by number. Each author's
-   * last entry is among them.
+   * The decoded app entries by author, sorted by sequence number. Entries in storage blocks that have not been decoded
+   * yet are absent, but each author's last entry is always here.
    */
   readonly lines: Map<PeerId, E[]> = new Map<PeerId, E[]>();
-  /** The saved blocks of each author that have not been decoded yet, sorted by sequence number. */
+  /** Each author's storage blocks of app entries that have not been decoded yet, sorted by sequence number. */
   readonly #closed = new Map<PeerId, ClosedBlock<E>[]>();
   /** The sequence numbers of the missing app entries, by author. No set is empty. */
   readonly holes: Map<PeerId, Set<number>> = new Map<PeerId, Set<number>>();
@@ -80,7 +86,10 @@ export class AppLog<E extends Logged> {
     this.bytes += bytesOf(entry);
   }
 
-  /** Adds the saved entries and closed blocks of one author. Both lists must be sorted by number. */
+  /**
+   * Adds one author's saved app entries: single ones, and storage blocks that are not decoded yet. Both lists must be
+   * sorted by sequence number.
+   */
   restore(author: PeerId, entries: E[], blocks: ClosedBlock<E>[]): void {
     if (entries.length + blocks.length === 0) return;
     for (const entry of entries) this.bytes += bytesOf(entry);

@@ -3,13 +3,17 @@
  * messages see them in the same order. Sans-I/O.
  *
  * A member signs a timestamp above those of all messages that it has seen: a wall-clock time under v1, and a counter
- * since v2. So a reply follows its question. An author's timestamps fall only if its clock was set back. Then the
- * earlier messages have the wrong time, and rank with the first one after them.
+ * since v2. So a reply follows its question. An author's timestamps fall only if its clock was set back. Its earlier
+ * messages then have the wrong time, so their sort key (rank) is lowered to that of its first message after the
+ * correction.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from './message-log.ts';
 
-/** The tie-break between messages of equal rank: the author's clock, or 0 under v1, where the rank is that time. */
+/**
+ * The tie-break between messages with equal sort keys: the time by the author's clock, or 0 under v1, where that time
+ * is the sort key already.
+ */
 export function timeOfTie({ order, at }: Pick<Entry, 'order' | 'at'>): number {
   return order === at ? 0 : at;
 }
@@ -19,8 +23,8 @@ export class CausalOrder {
   readonly #ranks = new Map<PeerId, Map<number, number>>();
 
   /**
-   * Gives a message its rank, which is its sort key (see {@link rankOf}).
-   * @returns whether that has lowered the ranks of earlier messages of its author
+   * Assigns a message its sort key, and lowers the keys of its author's earlier messages if they would sort after it.
+   * @returns whether any earlier key was lowered
    */
   add(entry: Pick<Entry, 'author' | 'number' | 'order'>): boolean {
     const { author, number } = entry;
@@ -45,7 +49,10 @@ export class CausalOrder {
     this.#ranks.get(author)?.delete(number);
   }
 
-  /** The sort key of an added message: its Lamport timestamp, or a lower rank of its author's next message. */
+  /**
+   * The sort key of an added message: its Lamport timestamp, or the sort key of its author's next message if that is
+   * lower.
+   */
   rankOf({ author, number }: Pick<Entry, 'author' | 'number'>): number {
     return this.#ranks.get(author)?.get(number) ?? 0;
   }

@@ -27,7 +27,7 @@ export class ChangeIndex {
 
   /**
    * The winning change of a message: a take-back is final, and of edits the last one wins.
-   * @param ids of the message and its copies
+   * @param ids the id of the message, and those of its duplicates if it was signed more than once
    * @param mayChange whether a change is by a device of the message's author
    */
   latest(ids: string | readonly string[], mayChange: (change: Entry) => boolean): Entry | undefined {

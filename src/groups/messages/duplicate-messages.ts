@@ -7,9 +7,12 @@ import { idOf } from './message-log.ts';
 import type { Entry } from './message-log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/** The most copies of one message that are deduplicated: as many as a person can have devices. */
+/**
+ * The most duplicates of one message that are recognised. Each device of a person may sign the message again, so this
+ * is as many as a person can have devices.
+ */
 const MAX_COPIES = 32;
-/** Separates the id from the hash in the origin of a forked message. */
+/** A message that was signed again after a fork names its original as `id#hash`. This separates the two. */
 const SEPARATOR = '#';
 
 /**
@@ -20,18 +23,24 @@ export function forkOrigin({ author, number, signed }: Entry): string {
   return idOf(author, number) + SEPARATOR + hashOfMessage(signed);
 }
 
-/** Splits a copy's `origin` into the original's id and, for a forked message, the hash. */
+/**
+ * Splits an `origin`, the reference by which a re-signed message names its original, into the original's id and, after
+ * a fork, its hash.
+ */
 export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
   return origin.split(SEPARATOR, 2) as [string, string?];
 }
 
 export class DuplicateMessages {
   /**
-   * The copies of each original message, by their `origin`. A dropped copy stays listed while another is stored, so
-   * that a hidden duplicate does not appear in its place.
+   * The messages that are re-signed copies of the same original, by their reference to it (`origin`). A dropped copy
+   * stays listed while another is stored, so that a hidden duplicate does not appear in its place.
    */
   readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
-  /** For the id of each forked message: the `origin` values of its copies, one for each version of the message. */
+  /**
+   * After a fork one id names several versions of a message, and the author signs each again under a new id. This maps
+   * the forked id to the references (`origin`) by which those new messages name their versions.
+   */
   readonly #forks = new Map<string, Set<string>>();
   readonly #isSamePerson: (one: PeerId, other: PeerId) => boolean;
 
@@ -65,7 +74,10 @@ export class DuplicateMessages {
     if (this.#forks.get(forked)?.size === 0) this.#forks.delete(forked);
   }
 
-  /** Whether another copy is shown instead of this entry. */
+  /**
+   * Whether this entry is hidden because the same message was signed more than once, and another of its copies is
+   * shown.
+   */
   isHidden(id: string, entry: Entry): boolean {
     if (this.#byOrigin.size === 0) return false;
     const isCopied = this.#forks.has(id) && this.#copiesOf(entry, forkOrigin(entry)).length > 0;
@@ -73,8 +85,9 @@ export class DuplicateMessages {
   }
 
   /**
-   * The ids under which a change may name this message. A take-back that was written in a group before it was merged
-   * into this one names the message by its `origin`.
+   * The ids by which an edit or a take-back may refer to this message: its own, and if it is a re-signed copy, those of
+   * its duplicates and its original. A take-back that was written in a group before that was merged into this one knows
+   * only the original.
    */
   idsOf(id: string, entry: Entry): readonly string[] {
     if (entry.origin === undefined) return [id];
@@ -95,15 +108,16 @@ export class DuplicateMessages {
   }
 }
 
-/** The id of the forked message of which the entry is a copy. Only that message's author can copy it. */
+/** If the entry was signed again to repair a fork, the id of its original. Only the original's author can do that. */
 export function forkedIdOf({ author, origin }: Entry): string | undefined {
   return origin?.startsWith(`${author}/`) === true ? partsOfOrigin(origin)[0] : undefined;
 }
 
 /**
- * Whether an edit or a take-back applies to this entry. After a fork one id names two messages, so a change has the
- * hash of its target. Release 9ff840f omits that hash. If the forked device signed such a change, it applies to neither
- * copy, and the device signs it again for the right one. If another device signed it, it applies to both.
+ * Whether an edit or a take-back applies to this entry. After a fork one id names two messages, and each is signed
+ * again as a new entry. So a change also has the hash of its target, except from release 9ff840f. A change without the
+ * hash applies to both new entries if another device signed it. If the forked device did, it applies to neither, and
+ * that device signs the change again for the right one.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
   if (changes?.id !== forkedIdOf(entry)) return true;

@@ -22,7 +22,10 @@ export const FORK = 'fork';
  * The database key under which a member saves the last sequence number before a broken link in an author's hash chain.
  */
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
-/** The most own messages that are compared, from the mismatch backwards (our choice: their hashes fit one message). */
+/**
+ * The most messages of this device that are compared with a member's to find where its log has forked, counting back
+ * from the one that differs (our choice: their hashes fit one anti-entropy message).
+ */
 const MAX_COMPARED = 512;
 
 /**
@@ -53,8 +56,8 @@ export class ForkRepair implements AskedReplica {
   #upTo = 0;
   #isReported = false;
   /**
-   * Flags for {@link act}: this event has shown a sign of a fork, or a member has sent back an edit or a take-back of
-   * this device.
+   * Work for the end of the current event. `#isDue`: there was a sign of a fork, so the members' versions must be
+   * fetched. `#hasChanges`: a member has sent back an edit or a take-back of this device, which may need signing again.
    */
   #isDue = false;
   #hasChanges = false;
@@ -76,7 +79,11 @@ export class ForkRepair implements AskedReplica {
     });
   }
 
-  /** Looks for a fork. @param tips the tips of this device's log as a member has them, from its `hello` */
+  /**
+   * Checks whether this device's log has forked.
+   * @param tips from a member's `hello`: the sequence numbers and hashes of up to two messages of this device, as that
+   *   member has them
+   */
   compare(tips: unknown): void {
     const { our, log } = this.#port;
     const forked = (Array.isArray(tips) ? (tips as readonly unknown[]).slice(0, 2) : []).flatMap((tip) => {
@@ -149,7 +156,8 @@ export class ForkRepair implements AskedReplica {
         ? []
         : [[theirs, ours] as const];
     });
-    // The members' versions are copied first, since they were written before this device's.
+    // Both versions of each forked message are signed again under new numbers. The version that members hold goes
+    // first, since it was written before the one in this device's log.
     const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
       ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHashOfMessage(signed)),
     );
@@ -161,8 +169,8 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * Signs this device's edits and take-backs of forked messages again, so that each names the copy of the version that
-   * it was written for.
+   * Signs this device's edits and take-backs of forked messages again. Both versions of a forked message have been
+   * re-signed under new ids, and each change must name the new id of the version that it was written for.
    * @param forked entries that are themselves one of two versions with the same sequence number
    */
   #copyChanges(forked: readonly Entry[] = []): void {
@@ -204,7 +212,7 @@ export class ForkRepair implements AskedReplica {
     return this.#port.log.entriesBy(this.#port.our);
   }
 
-  /** The hashes of the forked messages that this device has copied already. */
+  /** The hashes of the forked messages that this device has already signed again under new sequence numbers. */
   get #copied(): readonly string[] {
     return this.#ours.flatMap((entry) =>
       forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? []),

@@ -29,7 +29,7 @@ export interface Retention {
   readonly isFull?: boolean;
 }
 
-/** The share of its message bytes that a device retains when it runs full (our choice). */
+/** The share of its stored message bytes that a device retains when it runs out of disk quota (our choice). */
 const STILL_FITS = 0.8;
 /**
  * Below this many bytes, a device that has run out of disk quota stops storing messages of others (our choice: a
@@ -65,9 +65,12 @@ export class MessageStore {
   readonly apps: AppEntryManager;
   /** The quota for entries of readers, which the app never sees. It is set only in a group with roles. */
   voids: VoidQuota | undefined;
-  /** The entries of the current event that have yet to be reported to the handle. */
+  /** The entries of the current event that have yet to be reported to the app. */
   #fresh: Entry[] = [];
-  /** Entries that the current event has erased, to be reported as dropped. Their erased forms are in {@link #fresh}. */
+  /**
+   * Entries that the current event has erased, with their content. They are reported as dropped, and their erased forms
+   * as new.
+   */
   readonly #replaced: Entry[] = [];
 
   /** @param outcome returns the effects of the current event */
@@ -154,7 +157,7 @@ export class MessageStore {
     this.#prune();
   }
 
-  /** Warns the app that the device is full. @returns the lower retention that still fits */
+  /** Warns the app that the device has run out of disk quota. @returns lower retention limits, which still fit */
   shrink(): Retention {
     const bytes = Math.floor(this.#log.bytes * STILL_FITS);
     const isFull = bytes < MIN_RETAINED_BYTES || this.#retention.isFull === true;
@@ -175,7 +178,10 @@ export class MessageStore {
     return entry !== undefined && this.#store(entry, given.follows);
   }
 
-  /** Adds an entry to the message log, saves it, and checks its hash links. @param follows see {@link Entry.follows} */
+  /**
+   * Adds an entry to the message log, saves it, and checks its hash links.
+   * @param follows the signed bytes of the author's previous message, if the entry is already known to link to them
+   */
   #store(entry: Entry, follows: Uint8Array | undefined): boolean {
     const { author, number, signed: bytes } = entry;
     if (this.#retention.isFull === true && author !== this.#our) {
@@ -238,7 +244,10 @@ export class MessageStore {
     this.#outcome().updates.push({ type: 'event', event: { name: 'two-faced', person, reason } });
   }
 
-  /** Erases an entry. The handle sees a drop and then a new entry, so that no cache retains the content. */
+  /**
+   * Replaces an entry by its erased form. That is reported as a drop and then a new entry, so that no cache of the
+   * app's view retains the content.
+   */
   #replace(entry: Entry, erased: Entry): void {
     this.#log.replace(erased);
     this.voids?.changed([erased]);
@@ -257,7 +266,8 @@ export class MessageStore {
     for (const entry of dropped) {
       const target = this.#changedBy(entry);
       if (target === undefined) continue;
-      // Without its take-back or its edit, the original would show again.
+      // The pruned entry edits or takes back a message of another device. Prune that message, too, or it would show
+      // again in its original form.
       dropped.push(...this.#log.dropUpTo(...target));
       floors.add(target[0]);
     }

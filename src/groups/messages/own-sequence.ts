@@ -25,7 +25,8 @@ export class OwnSequence {
   readonly #pastOrder: number;
 
   /**
-   * @param from the saved result of {@link skipTo}
+   * @param from the lowest sequence number to use, which was saved when this device last skipped numbers, as after a
+   *   restore from a backup
    * @param past set if this device has left the group before
    */
   constructor(our: PeerId, log: MessageLog, from: number = 1, past?: PastMembership) {

@@ -21,7 +21,7 @@ export interface ReceiptsPort extends DirectPort {
 }
 
 /**
- * The unsigned receipt for an author who is a neighbour: that author's line of this device's version vector.
+ * The unsigned receipt for an author who is a neighbour: the element of this device's version vector for that author.
  * @returns `undefined` if the author has other devices, which need the signed broadcast. Also if this device or the
  *   author is no member, the author speaks only version 1 of anti-entropy, or the group is too large for receipts
  */

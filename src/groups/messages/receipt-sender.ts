@@ -1,7 +1,7 @@
 /**
  * Sends delivery receipts once messages are on this device's disk. An author who is a neighbour, and can read one, gets
- * a Receipt record in a frame of the topic. For all others, the core sends a `have` or signs a `got` a moment later.
- * I/O adapter.
+ * an unsigned Receipt record in a frame of the topic. For all other authors, a moment later, the core sends its version
+ * vector in a `have`, or broadcasts a signed ephemeral message of the kind `got`. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -29,12 +29,18 @@ export interface ReceiptSenderPort {
   sendReceipts(authors: readonly PeerId[]): void;
 }
 
-/** For each author: its line of this device's version vector, or `undefined` if it needs a signed receipt. */
+/**
+ * The receipts to send, by author: the element of this device's version vector for that author, or `undefined` if the
+ * author needs a signed receipt.
+ */
 export type DueReceipts = ReadonlyMap<PeerId, readonly number[] | undefined>;
 
 export class ReceiptSender {
   readonly #port: ReceiptSenderPort;
-  /** Authors who wait for {@link ReceiptSenderPort.sendReceipts}. */
+  /**
+   * Authors who could not get a direct receipt. They are collected for a moment, and the core then sends their receipts
+   * together.
+   */
   readonly #waiting = new Set<PeerId>();
   /** When the last delivery receipt for each neighbour was handed to the group's topic for sending, in ms. */
   readonly #handedMs = new Map<PeerId, number>();
@@ -56,7 +62,7 @@ export class ReceiptSender {
     return due;
   }
 
-  /** Sends the receipts from {@link dueFor}. Call it once their event is on disk. */
+  /** Sends the receipts for the messages that an event has stored. Call it once that event is on disk. */
   send(due: DueReceipts): void {
     for (const [author, line] of due)
       if (line !== undefined && this.#port.topic().sendReceipt(author, encodePayload(line)))

@@ -13,7 +13,8 @@ export function lowerBound(entries: readonly Numbered[], number: number): number
   if (high === 0) return 0;
   const last = entries[high - 1]!.number;
   if (!(last >= number)) return high;
-  // Numbers rise by at least 1, which bounds the distance from the end.
+  // Sequence numbers rise by at least 1 from entry to entry, so the result is at most `last - number` places before the
+  // last entry.
   let low = Math.max(0, high - 1 - Math.floor(last - number));
   if (entries[low]!.number >= number) return low;
   while (low < high) {

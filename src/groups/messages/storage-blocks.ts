@@ -23,11 +23,14 @@ const AT_ONCE = 8;
 export interface BlocksPort {
   get(author: PeerId, number: number): { readonly seenAt?: number; readonly signed: Uint8Array } | undefined;
   save(key: string, value: unknown): void;
-  /** Called after a block was made. */
+  /** Called after 256 singly saved messages of an author were combined into one database value, a block. */
   joined?(author: PeerId, index: number): void;
 }
 
-/** The messages of a future block that are still saved singly. */
+/**
+ * The messages in one block's range of sequence numbers that are still saved under a key each, since the block has not
+ * been built yet.
+ */
 interface Singles {
   readonly author: PeerId;
   readonly index: number;
@@ -42,20 +45,23 @@ export class Blocks {
   /** The messages that are saved under a key each, grouped by the database key of their future block. */
   readonly #singles = new Map<string, Singles>();
   /**
-   * The element of `#singles` that was used last. Consecutive messages usually share it, which avoids building a map
-   * key for each.
+   * The record of the unbuilt block that the last message belonged to. The next message usually belongs to the same
+   * one, which spares building a map key for each.
    */
   #last: Singles | undefined;
   readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
-  /** The future blocks that are complete and small enough, and wait for {@link join}. */
+  /**
+   * The blocks that can be built, since all their messages are saved singly and they are small enough. {@link join}
+   * builds them.
+   */
   readonly #whole: Singles[] = [];
 
   constructor(port: BlocksPort) {
     this.#port = port;
   }
 
-  /** Whether messages wait for {@link flush}. */
+  /** Whether new messages have yet to be saved. */
   get hasUnsaved(): boolean {
     return this.#unsaved.size > 0;
   }
@@ -74,7 +80,7 @@ export class Blocks {
     if (singles.count === BLOCK && singles.bytes <= MAX_BYTES) this.#whole.push(singles);
   }
 
-  /** Notes a block that was found on disk when the group opened. */
+  /** Notes that a block, one database value with 256 messages of an author, was on disk when the group opened. */
   foundBlock(author: PeerId, index: number): void {
     this.#blocks.add(blockKey(author, index));
   }
@@ -86,7 +92,10 @@ export class Blocks {
     this.#unsaved.add(this.#last!);
   }
 
-  /** Saves the new messages that are in no block. Call it at the end of each event. */
+  /**
+   * Saves each new message under a key of its own, unless it has already been packed into a block. Call it at the end
+   * of each event.
+   */
   flush(): void {
     for (const { author, unsaved } of this.#unsaved) {
       for (const number of unsaved) {

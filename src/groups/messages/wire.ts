@@ -107,7 +107,8 @@ export function entryIn(
   const author = authorOf(signed);
   if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
     return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
-  // An inflated counter must not sort last for ever, so from the cap on, the time decides.
+  // A message with an inflated Lamport counter must not sort last for ever. So counters are capped, and messages at the
+  // cap sort by their time.
   const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
   // A body of four fields was signed under v1, before the group's upgrade, and sorts by its time.
   const order = body.length === 4 ? at : counted;
@@ -144,8 +145,8 @@ export function ownEntry(position: Position, said: MessageFields, link: Uint8Arr
 }
 
 /**
- * Converts an edit or a take-back to the form of group protocol v2, which has only a prefix of its target's hash, and
- * not the target's `origin`.
+ * Converts an edit or a take-back to the form of group protocol v2. That has only a prefix of the target's hash, and
+ * does not name the original of a target that is a re-signed copy.
  */
 function withShortChange(fields: MessageFields): MessageFields {
   if (fields.changes === undefined) return fields;
@@ -157,7 +158,8 @@ function withShortChange(fields: MessageFields): MessageFields {
 }
 
 /**
- * Verifies a list of messages. Each names the one before by its hash, so one signature proves an author's whole run.
+ * Verifies a list of messages. Each names its predecessor by hash, so for consecutive messages of one author, only the
+ * last signature needs checking.
  */
 export function provenIn(
   list: readonly Uint8Array[],

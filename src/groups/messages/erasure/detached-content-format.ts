@@ -91,7 +91,10 @@ function withContent(data: unknown, headerWith: (commitment: Uint8Array) => Uint
   return concat([headerWith(commitment), Uint8Array.of(CONTENT), salt, content]);
 }
 
-/** Checks the content against its commitment, or that the take-back names this message. If not, the entry is blank. */
+/**
+ * Decodes a message, and checks its content against the header's commitment or, if it is erased, that the attached
+ * take-back names it. If the check fails, the entry has only its header, and is marked `isBlank`.
+ */
 function checkedEntryOf(signed: Uint8Array): Entry | undefined {
   const found = read(signed);
   if (found === undefined || isTakeBack(found.entry)) return found?.entry;
@@ -110,7 +113,10 @@ function blank(entry: Entry): Entry {
 interface Parts {
   readonly entry: Entry;
   readonly commitment: Uint8Array;
-  /** The salt and the content, or the take-back. */
+  /**
+   * The bytes after the header: the content with the random salt of its commitment or, if the message is erased, the
+   * take-back.
+   */
   readonly rest: Uint8Array;
 }
 

@@ -23,7 +23,7 @@ export function isNamedBy(entry: Entry, takeBack: Entry): boolean {
   return namesOf(takeBack).some((name) => names.some((other) => isSameMessage(name, other)));
 }
 
-/** Whether one person wrote both entries: the devices have one owner now, or had one when they wrote. */
+/** Whether one person wrote both entries: their devices belong to the same person now, or did when they wrote them. */
 export function isSamePerson(members: ReadonlyMap<PeerId, Member>, one: Position, other: Position): boolean {
   if (one.author === other.author) return true;
   const [a, b] = [members.get(one.author), members.get(other.author)];
@@ -49,7 +49,9 @@ export class TakeBackCoverage {
     }
   }
 
-  /** A take-back that covers the entry, if there is one. */
+  /**
+   * A take-back that erases the entry, if there is one: it must name the entry's message, and be by the same person.
+   */
   covering(entry: Entry, members: ReadonlyMap<PeerId, Member>): Entry | undefined {
     if (this.#byId.size === 0) return undefined;
     for (const id of idsOf(entry))
@@ -69,7 +71,10 @@ function namesOf({ author, number, signed, changes, origin }: Entry): readonly N
   return original === undefined ? [name] : [name, partsOfOrigin(original)];
 }
 
-/** The ids in {@link namesOf}, without the cost of a hash. */
+/**
+ * The message ids under which a take-back of this entry may be indexed: its own, or its target's if it is a change, and
+ * that of the original if the message was signed again. No hash is computed, so the lookup is cheap.
+ */
 function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
   const id = changes?.id ?? idOf(author, number);
   const original = changes === undefined ? origin : changes.origin;
