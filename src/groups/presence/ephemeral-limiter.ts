@@ -32,7 +32,10 @@ interface Share {
    * The highest number among the device's ephemeral messages so far. The numbers are timestamps by the device's clock.
    */
   highest: number;
-  /** The first and the highest message number since the device's clock was last set back. */
+  /**
+   * `first` and `last` are the first and the highest number (a timestamp) among the device's ephemeral messages since
+   * its clock was last set back.
+   */
   first: number;
   last: number;
 }
@@ -66,8 +69,8 @@ export class EphemeralLimiter {
 
 function isInTurn(number: number, { highest, last }: Share, nowMs: number): boolean {
   if (number < last - LATE_MS) return false;
-  // After the author's clock was set back, its earlier messages have higher numbers, and could be replayed. So a number
-  // must then be near the local clock, or above all earlier ones.
+  // Ephemeral messages are numbered by their author's clock. After that clock was set back, the earlier messages have
+  // higher numbers, and could be replayed. So a number must then be near the local clock, or above all earlier ones.
   return last === highest || number > highest || isNow(number, nowMs);
 }
 

@@ -148,7 +148,11 @@ export class EphemeralMessages {
     return members.isIn(author) && this.#limiter.admits(author, number, nowMs);
   }
 
-  /** Applies a member's heartbeat. @returns the neighbour that its author asks for the list of online devices */
+  /**
+   * Applies a member's heartbeat.
+   * @returns the id of the neighbour from which the heartbeat's author requests everybody's last heartbeats, if it has
+   *   just come online
+   */
   #receiveHeartbeat(ephemeral: EphemeralMessage, nowMs: number): unknown {
     const { version, statements, teller } = this.heartbeats.receive(ephemeral, nowMs);
     this.#port.sync.speaks(ephemeral.author, version);

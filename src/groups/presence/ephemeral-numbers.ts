@@ -21,11 +21,11 @@ export class EphemeralNumbers {
    */
   #aheadMs = 0;
 
-  /** @param saved the last number on disk */
+  /** @param saved the number, a timestamp, that was last saved for this device's ephemeral messages */
   constructor(saved: number = 0, nowMs: number = saved) {
     this.#saved = saved;
-    // The clock was set back since the last run, whose numbers were all below `saved + SAVE_EVERY_MS`. The new numbers
-    // continue from there.
+    // The clock was set back since the node last ran. Its ephemeral messages then had numbers below
+    // `saved + SAVE_EVERY_MS`, and members refuse lower numbers than they have seen, so numbering continues from there.
     if (nowMs < saved) this.#last = saved + SAVE_EVERY_MS;
   }
 

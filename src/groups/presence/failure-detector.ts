@@ -58,7 +58,7 @@ interface LastHeartbeat {
   readonly status: unknown;
   /** The announced interval, in ms. `undefined` for release 8aa7245, which announces none. */
   readonly nextMs: number | undefined;
-  /** The time from which the device is late, in ms. */
+  /** The time from which the device's next heartbeat is overdue, in ms. */
   lateMs: number;
   /** When any member first probed the device since this heartbeat, in ms. `undefined` if none has. */
   askedMs: number | undefined;
@@ -150,8 +150,8 @@ export class FailureDetector {
     const late = this.#late(nowMs);
     this.#ask(late, nowMs);
     const wasAway = late.length > MAX_ASKED;
-    // After a change the interval starts short, and then doubles, since members may have missed the heartbeat with the
-    // new status or the arrival.
+    // After this device has come online or changed its status, the heartbeat interval starts short and then doubles,
+    // since members may have missed the heartbeat that announced it.
     const sinceMs = isNew || this.#sentMs === undefined ? 0 : nowMs - this.#sentMs;
     this.#nextMs = Math.max(HEARTBEAT_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
     this.#sentMs = nowMs;

@@ -79,7 +79,10 @@ export class HeartbeatTracker {
     };
   }
 
-  /** Call it once the heartbeat from {@link next} is sent, so that the next one omits the statements. */
+  /**
+   * Call it once a heartbeat has been sent, so that the following one does not repeat the membership statements that it
+   * carried.
+   */
   sent(): void {
     this.#hasUnsentStatements = false;
   }
@@ -92,7 +95,8 @@ export class HeartbeatTracker {
   /**
    * Notes a member's heartbeat.
    * @returns the member's version of anti-entropy, the membership statements in the heartbeat (at most every few
-   *   seconds), and the neighbour that the member asks for the online devices
+   *   seconds), and, if the member has just come online, the neighbour from which it requests everybody's last
+   *   heartbeats
    */
   receive(
     heartbeat: EphemeralMessage,

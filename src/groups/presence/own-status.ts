@@ -5,7 +5,10 @@
 import type { Clock } from '../../base/clock.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
 
-/** The least interval between heartbeats that `show` causes, in ms: a cursor moves smoothly at 20 steps a second. */
+/**
+ * The least interval between the heartbeats that changes of the user's status (`group.show`) cause, in ms: a cursor
+ * moves smoothly at 20 steps a second.
+ */
 const SHOW_MS = 50;
 /** Bytes reserved for the other fields of a heartbeat, its signature and its encryption. */
 const HEARTBEAT_BYTES = 1_024;
@@ -25,7 +28,10 @@ export interface OwnStatusPort {
 export class OwnStatus {
   readonly #port: OwnStatusPort;
   #current: unknown = null;
-  /** A copy of the current status for `people`, so that an app that mutates it does not change the heartbeats. */
+  /**
+   * A copy of the current status, which the app sees in `group.people`. So an app that mutates it does not change the
+   * heartbeats.
+   */
   shown: unknown = null;
   /** The last status that was sent. It becomes the current one again if sending a newer one fails. */
   #sent: unknown = null;
@@ -40,7 +46,10 @@ export class OwnStatus {
     return this.#current;
   }
 
-  /** Sets the status, throttled: the first is sent at once, and of those within the next pause only the last. */
+  /**
+   * Sets the user's status, and sends it at once. Further changes within the next {@link SHOW_MS} are throttled: only
+   * the last of them is sent, when that time is over.
+   */
   async show(given: unknown, maxPayloadBytes: number): Promise<void> {
     const maxBytes = maxPayloadBytes - Math.min(HEARTBEAT_BYTES, maxPayloadBytes >> 1);
     encodePayload(given ?? null, maxBytes, HEARTBEAT_DEPTH);

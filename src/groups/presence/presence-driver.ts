@@ -21,7 +21,7 @@ import type { EphemeralMessage } from '../messages/wire.ts';
  */
 export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
 
-/** The part of a group's handle that heartbeats need. */
+/** The methods and fields of the app's `Group` object that heartbeats need. */
 export interface HeartbeatsHost {
   readonly isClosed: boolean;
   readonly personal: { readonly muted: ReadonlySet<PeerId> };
