@@ -5,7 +5,7 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
 import { memoizedPerState } from './memoize-by-membership.ts';
 
-/** A succession that this device could follow. */
+/** A proposal of a new owner that this device's user could accept. */
 export interface OpenProposal extends Proposal {
   /** The id of the `succession` statement. */
   readonly statement: string;
@@ -23,7 +23,10 @@ export const openProposalsOf: (members: MembershipLog) => readonly OpenProposal[
   });
 });
 
-/** One proposal for each proposed owner: the last, which is the one that `follow` accepts. */
+/**
+ * The open proposals, one for each proposed owner. Of several for one person it is the last, which is also the one that
+ * the user accepts by choosing that person.
+ */
 export const proposalsOf: (members: MembershipLog) => readonly Proposal[] = memoizedPerState((members) => {
   const pairs = openProposalsOf(members).map(({ statement: _id, ...proposal }) => [proposal.person, proposal] as const);
   return [...new Map(pairs).values()];

@@ -7,7 +7,7 @@ import type { Group, GroupEvent } from '../group.ts';
 import type { RoleEnforcement } from './role-enforcement.ts';
 import { RoleChangeSigner } from './role-change-signer.ts';
 
-/** The methods and fields of a group's handle that changes of roles need. */
+/** The methods and fields of the app's `Group` object that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
   departures(): Promise<{
     unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]>;

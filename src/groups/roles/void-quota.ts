@@ -98,7 +98,8 @@ export class VoidQuota {
 
   /**
    * Whether a missing entry (a hole) in an author's message log is void, so that apps do not treat it as lost data.
-   * @param hole the entry's sequence number. 0 stands for the author's holes that the log does not list
+   * @param hole the entry's sequence number. 0 is a placeholder for the missing entries of an author who has too many
+   *   to track each
    */
   excuses(author: PeerId, hole: number): boolean {
     const voids = voidRangesOf(this.#members);
