@@ -281,7 +281,7 @@ export class AntiEntropy {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined || neighbour.version === version) return;
     neighbour.version = version;
-    // So far the neighbour was taken for release 8aa7245, and got summaries without the entries that this release
+    // Until now the neighbour was assumed to run release 8aa7245, and got summaries without the entries that 8aa7245
     // cannot read. It now gets the full ones.
     const hidden = [...this.#replicas].filter(([, replica]) => forLegacy(replica) !== undefined);
     if (hidden.length > 0)
@@ -467,7 +467,10 @@ export class AntiEntropy {
     return [...this.#neighbours.values()].filter((neighbour) => neighbour.hash === hash);
   }
 
-  /** Asks each neighbour with an unresolved hash for its summaries, instead of waiting for one to answer for all. */
+  /**
+   * Asks each neighbour for its summaries if only their hash is known, instead of waiting for one neighbour with the
+   * same hash to answer for all.
+   */
   #askEachForAll(): void {
     for (const [peer, neighbour] of this.#neighbours) {
       if (neighbour.hash !== undefined) this.#port.send(peer, ASK_FOR_ALL);
@@ -635,7 +638,10 @@ function applies(replica: Replica, parts: readonly Uint8Array[]): boolean {
   }
 }
 
-/** The summary for a `want`: this device's own, or for a set the missing ids, whichever is shorter. */
+/**
+ * The payload of a `want`: this device's summary of the replica. If the replica is a set of ids, it is the missing ids
+ * instead, where those are fewer.
+ */
 function requestFor(replica: AnyReplica, theirs: unknown): unknown {
   if ('request' in replica) return replica.request();
   const ours = replica.summary();

@@ -30,8 +30,8 @@ export function membershipReplicas(
   const replica = (isExtended: boolean): SetReplica => {
     return {
       isSet: true,
-      // An empty `more` has no summary, so that the hash in `hello` can equal that of a node of release 8aa7245, which
-      // lacks this replica.
+      // Release 8aa7245 lacks the replica `more`, which holds the statements that it cannot read. While that replica is
+      // empty it has no summary, so that the hash in `hello` can equal that of a node of that release.
       summary: () => {
         const ours = members.signed(isExtended);
         return isExtended && ours.size === 0 ? undefined : [...ours.keys()];

@@ -49,7 +49,7 @@ export class NeighbourSync {
   readonly sync: AntiEntropy;
   /** Collects the anti-entropy messages for each neighbour until the event ends. */
   readonly packets: PacketBatcher;
-  /** The progress of anti-entropy, as last reported to the group's handle. */
+  /** The progress of anti-entropy, as last reported to the app. */
   state: SyncState = { hasNeighbours: false, isCaughtUp: false, isDelivered: true };
   readonly #port: NeighboursPort;
   readonly #outsiders: NonMemberSyncGate;
@@ -77,9 +77,9 @@ export class NeighbourSync {
   }
 
   /**
-   * Who has confirmed this device's departure: a `member` or a `keeper` that has all it sent, or else `undefined`, as
-   * while it is a member. If this device has signed no goodbye, catching up with a member suffices, which shows that no
-   * grant waits for it.
+   * Who has everything that this device sent before it left the group, its goodbye included: a `member` or a `keeper`.
+   * `undefined` if nobody has, and while this device is a member. A device that is out without having signed a goodbye
+   * only has to catch up with a member, which shows that no new grant is waiting for it.
    */
   get goodbye(): 'member' | 'keeper' | undefined {
     const { members, membership } = this.#port;
@@ -138,7 +138,10 @@ export class NeighbourSync {
     this.sync.tick(this.#port.event.nowMs);
   }
 
-  /** @param inside the neighbours who were members before the change */
+  /**
+   * Notes that the members have changed, so that the neighbours' access is checked at the end of the event.
+   * @param inside the neighbours who were members before the change
+   */
   membersChanged(inside: readonly PeerId[]): void {
     this.#wereIn ??= inside;
   }
@@ -178,9 +181,9 @@ export class NeighbourSync {
 
   #onMessage(from: PeerId, message: SyncMessage): void {
     const { event, members, membership, forks, ephemeral, author } = this.#port;
-    // A `hello` carries the user's status only between members. A newcomer does not know the members yet, so it accepts
-    // the status of any peer. Peers that were not known as members get this device's status in answer to their first
-    // heartbeat.
+    // A `hello` carries the user's status, which is accepted only from members. A newcomer does not know the members
+    // yet, so it accepts the status of any peer. A peer that was not known as a member got this device's `hello`
+    // without a status, and gets the status in answer to its first heartbeat.
     if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
       this.#notify(from, 'hello', { status: message.status });
     if (message.type === 'give' && message.name === HEARTBEATS)
@@ -206,7 +209,9 @@ export class NeighbourSync {
     if (data !== undefined) this.#notify(from, 'got', data);
   }
 
-  /** Passes a neighbour's unsigned status or receipt to the handle, in the shape of an ephemeral message. */
+  /**
+   * Passes a neighbour's unsigned status or receipt to the app's `Group` object, in the shape of an ephemeral message.
+   */
   #notify(author: PeerId, kind: string, data: unknown): void {
     this.#port.event.notify({ type: 'now', message: { author, kind, number: 0, data } });
   }

@@ -80,7 +80,10 @@ export class SharedMapWiring {
     if (JSON.stringify(this.values.get(key)) !== JSON.stringify(value)) this.noteAll({ [key]: value });
   }
 
-  /** Like {@link note}, for several values: it writes all of them, or none. */
+  /**
+   * Writes several values to the shared map, all or none. If there is no room they are dropped, and the current event
+   * is not refused.
+   */
   noteAll(values: Readonly<Record<string, unknown>>): void {
     const { our, members, restored, wrote } = this.#port;
     if (members.isIn(our) && this.replica.put(values, restored())) wrote();

@@ -27,11 +27,13 @@ export interface MapEntry {
   readonly value: unknown;
   /** The key's logical clock: one more than the count of the entry that this one replaces. */
   readonly count: number;
-  /** The entry's sequence number in its row. */
+  /**
+   * The entry's sequence number among its author's writes to the map. A restore from a backup starts a new sequence.
+   */
   readonly number: number;
   /**
-   * The hash of the ids of the row's other entries. Of several entries that were written together, only the last has
-   * this hash.
+   * A hash that commits to all other current entries in the author's sequence of writes, so that one signature proves
+   * them all. Of several entries that were written together, only the last has this hash.
    */
   readonly others: unknown;
   readonly signed: Uint8Array;
@@ -44,7 +46,8 @@ export interface MapPort {
   /** Whether the device is a member. */
   mayWrite(device: PeerId): boolean;
   /**
-   * Called after a change. Each added entry replaces the one with its row and key. Dropped ones must leave the disk.
+   * Called after a change of the map, to save it. Each added entry replaces the one with the same key in the same row
+   * (one device's sequence of writes). Dropped entries must be deleted from the disk.
    */
   changed(added: readonly MapEntry[], dropped: readonly MapEntry[]): void;
 }
@@ -168,7 +171,7 @@ export class SharedMap implements Replica {
     return isChanged;
   }
 
-  /** Verifies and merges entries of one row. @param given sorted by number */
+  /** Verifies and merges entries of one row, which is one device's sequence of writes. @param given sorted by number */
   #learn(row: string, given: readonly MapEntry[]): boolean {
     const before = this.#written.get(row) ?? new Map<string, MapEntry>();
     const isNew = ({ key, number }: MapEntry): boolean => number > (before.get(key)?.number ?? 0);
@@ -176,8 +179,8 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    // One signature check suffices if the row's last entry commits to all others by their hash. That very entry is
-    // checked, since two entries may claim the last number. Otherwise each entry is checked.
+    // One signature check suffices if the device's last entry commits to all its others by their hash. That very entry
+    // is checked, since two entries may claim the last number. Otherwise each entry is checked.
     const all = after(added);
     const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));
@@ -226,7 +229,9 @@ function authorIn(row: string): PeerId {
   return row.slice(0, 2 * ID_BYTES) as PeerId;
 }
 
-/** Whether these are all current entries of their row, according to the hash in the last one. */
+/**
+ * Whether these are all the current entries in one device's sequence of writes, according to the hash in the last one.
+ */
 function isWhole(entries: ReadonlyMap<string, MapEntry>): boolean {
   const last = lastOf(entries);
   return last !== undefined && last.others === hashOf([...entries.values()].filter((entry) => entry !== last));
@@ -253,7 +258,10 @@ function sizeOf(entries: ReadonlyMap<string, MapEntry>): number {
   return bytes;
 }
 
-/** Decodes entries, and groups them by row, sorted by number. Malformed ones are skipped. */
+/**
+ * Decodes entries, and groups them by row (one device's sequence of writes), sorted by number. Malformed ones are
+ * skipped.
+ */
 function inRows(list: readonly Uint8Array[]): ReadonlyMap<string, readonly MapEntry[]> {
   const found = new Map<string, MapEntry[]>();
   for (const entry of list.flatMap((signed) => entryOf(signed) ?? [])) {

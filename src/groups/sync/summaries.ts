@@ -92,7 +92,10 @@ export function changedFields(before: unknown, now: unknown): unknown {
   return Object.fromEntries(Object.entries(now).filter(([field, value]) => !isSame(before[field], value)));
 }
 
-/** Turns a list of ids into a record whose fields are the ids. */
+/**
+ * Turns a summary that is a list of ids into a record whose fields are the ids, so that it can be compared and merged
+ * field by field. Any other summary is returned as it is.
+ */
 export function asRecord(summary: unknown): unknown {
   return Array.isArray(summary) ? Object.fromEntries(summary.map((name) => [String(name), 1])) : summary;
 }
