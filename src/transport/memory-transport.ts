@@ -16,7 +16,10 @@ export type Schedule = (run: () => void) => void;
 
 /** How a {@link MemoryNetwork} behaves. */
 export interface MemoryNetworkOptions {
-  /** Decides when each message, each new connection and each loss arrives. @defaultValue `setImmediate` */
+  /**
+   * Decides when each message is delivered, and when a node learns of a new or a closed connection.
+   * @defaultValue `setImmediate`
+   */
   readonly schedule?: Schedule;
 }
 
@@ -202,7 +205,7 @@ class MemoryConnection implements Connection {
   #paused = false;
   /** This end sends nothing more. */
   #closing = false;
-  /** This end neither sends nor reads. */
+  /** True once the connection is broken, after which this end of it neither sends nor reads. */
   #broken = false;
   #closeReason: string | undefined;
   #closeReported = false;

@@ -109,8 +109,8 @@ export interface Transport {
   /**
    * Listens on an address.
    * @param address a URL without a peer id. Port 0 picks a free one.
-   * @param onVisitor handles dials of relay paths. Without it, they are ordinary connections. A transport without relay
-   *   support can ignore it.
+   * @param onVisitor handles dials of the URL paths of a circuit relay, `/wait` and `/to/<reservation id>`. Without it,
+   *   they are ordinary connections. A transport without relay support can ignore it.
    * @param secret 32 bytes that only this node knows, the same after each start, for a transport that needs a key of
    *   its own.
    * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`, `HEARSAY_BAD_ADDRESS`

@@ -1,7 +1,8 @@
 /**
- * URL paths for circuit relays and LAN discovery (docs/protocol/links.md). A peer with a reservation holds standby
- * connections at `<relay>/wait`, and others dial its relay address, `<relay>/to/<reservation id>`. Peers that found a
- * node by mDNS dial its access-controlled LAN listener at `<address>/near/<key>`. Sans-I/O.
+ * URL paths for circuit relays and LAN discovery (docs/protocol/links.md). A peer with a reservation keeps standby
+ * connections open at `<relay>/wait`, onto which the relay splices that peer's callers. The callers dial its relay
+ * address, `<relay>/to/<reservation id>`. Peers that found a node by mDNS dial its access-controlled LAN listener at
+ * `<address>/near/<key>`. Sans-I/O.
  */
 
 const WAIT = '/wait';
@@ -25,8 +26,8 @@ export function relayAddress(address: string, call: string): string {
 }
 
 /**
- * The relay or LAN suffix of an address or path: `/wait`, `/to/<reservation id>`, `/near/<key>`, or "" if there is
- * none.
+ * Returns the end of an address or path that leads to a circuit relay (`/wait`, `/to/<reservation id>`) or to a node's
+ * listener for the local network (`/near/<key>`). Returns "" if there is no such suffix.
  */
 export function pathSuffixIn(address: string): string {
   return PATH_SUFFIX.exec(address)?.[0] ?? '';
@@ -37,7 +38,10 @@ export function reservationIdIn(path: string): string | undefined {
   return path === WAIT ? undefined : path.slice('/to/'.length);
 }
 
-/** The address of the LAN listener of a node that mDNS found. @param key the access key, 32 hex digits */
+/**
+ * Builds the address at which to dial a node that mDNS found in the local network.
+ * @param key the access key without which that node's listener refuses the connection, 32 hex digits
+ */
 export function nearbyAddress(address: string, key: string): string {
   return `${address}${NEAR}${key}`;
 }

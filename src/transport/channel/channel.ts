@@ -45,7 +45,7 @@ export interface ChannelListener {
 /** Thresholds for rekeying one direction of a channel. The first one reached applies. */
 export interface RekeyAfter {
   readonly frames: number;
-  /** Bytes of ciphertext. */
+  /** The number of ciphertext bytes after which the cipher key is replaced. */
   readonly bytes: number;
 }
 
@@ -249,7 +249,7 @@ export class SecureChannel {
     this.#connection.terminate();
   }
 
-  // Receiving.
+  // The methods below handle the bytes that arrive on the connection.
 
   #onMessage(message: Uint8Array): void {
     this.#receivedBytes += message.length;
@@ -340,7 +340,7 @@ export class SecureChannel {
     this.#control({ type: 'pong' });
   }
 
-  // Sending.
+  // The methods below write handshake messages, pings and frames to the connection.
 
   /** Sends a handshake message, which the peer answers at once, and starts measuring the round-trip time. */
   #ask(message: Uint8Array): void {
@@ -361,7 +361,10 @@ export class SecureChannel {
     this.#askIfRead();
   }
 
-  /** Pings for an acknowledgement on a relayed connection, where sent bytes may still be queued at the relay. */
+  /**
+   * Sends a ping on a relayed connection that has many unacknowledged bytes. Those bytes may still be queued at the
+   * relay, and the pong proves that the peer has read them.
+   */
   #askIfRead(): void {
     if (this.#options.isCarried === true && this.#sentBytes - this.#readBytes > ASK_FROM_BYTES) this.ping();
   }
@@ -389,7 +392,7 @@ export class SecureChannel {
     this.#askIfRead();
   }
 
-  // Ending.
+  // The methods below close the channel.
 
   #fail(fault: ChannelFault): void {
     this.#end(fault);

@@ -71,7 +71,10 @@ const PARCEL = 4;
 const NUMBER_BYTES = 6;
 const LENGTH_BYTES = 4;
 
-/** Longest record header: a varint of three bytes holds the kind and any length that fits a frame. */
+/**
+ * The longest header of a record in a frame: a varint of three bytes holds the record's type and any length that fits a
+ * frame.
+ */
 const MAX_HEADER_BYTES = 3;
 
 /** A frame with less room than this counts as full, because a chunk of a few bytes costs more than it carries. */
@@ -263,7 +266,10 @@ function encodeControl(control: Control): Uint8Array {
   return Uint8Array.of(GOAWAY, ...[...reasonText(control.reason)].map((character) => character.charCodeAt(0)));
 }
 
-/** @returns `undefined` for a control that we do not know */
+/**
+ * Decodes a control record, such as a ping or a goaway.
+ * @returns `undefined` for a type of control record that this release does not know
+ */
 function decodeControl(body: Uint8Array): Control | FrameFault | undefined {
   switch (body[0]) {
     case undefined:

@@ -64,7 +64,8 @@ export class CipherState {
    * counter continues.
    */
   rekey(): void {
-    // "ENCRYPT(k, maxnonce, zerolen, zeros)", of which the first 32 bytes are the new key (section 4.2).
+    // The Noise spec (section 4.2) defines the new cipher key as the first 32 bytes of "ENCRYPT(k, maxnonce, zerolen,
+    // zeros)": zeros, encrypted with the old key under the highest nonce.
     this.#nonce.fill(0xff, 4);
     this.#key = primitives().seal(this.#key, this.#nonce, new Uint8Array(KEY_BYTES), NONE).subarray(0, KEY_BYTES);
   }

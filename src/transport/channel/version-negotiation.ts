@@ -2,8 +2,9 @@
  * Version negotiation and refusals: the two messages that are sent in the clear, before the secure channel exists.
  * Everything else is Noise.
  *
- *   hello   = count ‖ versions, ascending ‖ first Noise message ‖ check (16 bytes)
- *   refusal = 1 (version) | 2 (network) | 3 (key) | 4 ‖ our clock, ms since 1970, 8 bytes big-endian (clock skew)
+ *   hello   = number of versions ‖ versions, ascending ‖ first Noise message ‖ check (16 bytes)
+ *   refusal = 1 (wrong version) | 2 (wrong network) | 3 (wrong password)
+ *           | 4 ‖ our clock, ms since 1970, 8 bytes big-endian (clock skew)
  *
  * The check is an HMAC of the bytes before it, under a key derived from the network id. With the check, a node
  * recognises other networks without a Diffie-Hellman. It proves nothing; that is left to Noise. It covers whether there
@@ -18,7 +19,10 @@ import { TAG_BYTES } from './noise-state.ts';
 /** The link protocol versions that this node speaks, ascending. */
 export const VERSIONS: Uint8Array = Uint8Array.of(1, 2);
 
-/** Link protocol v1. Its nodes do not state their version when they answer, and refuse anything unknown. */
+/**
+ * Link protocol v1. A node that speaks only v1 does not state its version when it answers a dial, and refuses any data
+ * that it does not know.
+ */
 export const FIRST_VERSION = 1;
 
 /** The newest link protocol version that this node speaks. */
@@ -83,7 +87,10 @@ export function readHello(network: NetworkKey, message: Uint8Array): HelloRead {
 /** The refusal of a third handshake message that was encrypted with another network password. */
 export const WRONG_KEY_REFUSAL: Uint8Array = Uint8Array.of(WRONG_KEY);
 
-/** The refusal of a certificate that is not valid by this node's clock. */
+/**
+ * Encodes the message that refuses a handshake because the peer's certificate is not valid by this node's clock. The
+ * message includes this node's time, so that the peer can report the clock skew.
+ */
 export function clockSkewRefusal(nowMs: number): Uint8Array {
   const refusal = new Uint8Array(1 + CLOCK_BYTES);
   refusal[0] = CLOCK_SKEW;

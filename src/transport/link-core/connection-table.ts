@@ -3,9 +3,10 @@ import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionId, LinkLimits } from './inputs-and-effects.ts';
 
 /**
- * How long a connection may stay `losing` or `leaving`, so that messages in flight arrive. When a link migrates off a
- * relay, up to 2 MiB may still be in flight there, which takes 16 s at the relay's rate limit. A `leaving` connection
- * gets less time, because the node may be closing.
+ * How long a connection that is being given up stays open, so that messages in flight arrive. A `losing` connection was
+ * replaced by a better one to the same peer: when a link migrates off a relay, up to 2 MiB may still be in flight
+ * there, which takes 16 s at the relay's rate limit. A `leaving` connection is being closed, and gets less time,
+ * because the whole node may be closing.
  */
 const DRAIN_MS = { losing: 30_000, leaving: 2_000 };
 
@@ -28,7 +29,7 @@ export interface ConnectionState {
   /** Whether the connection is relayed. Known once authenticated. */
   isCarried: boolean;
   stage: Stage;
-  /** When the connection entered its stage. */
+  /** When the connection entered the current stage of its life cycle, such as `dialling` or `linked`. */
   sinceMs: number;
   /**
    * The count of received frames at the last liveness check. A higher count at the next check shows that the peer is
@@ -51,13 +52,17 @@ export interface ConnectionState {
 const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
 
 /**
- * All connections of a node, by id and by stage. Callers check the limit of a stage before they add to it. Only the
- * limits of `losing` and `leaving` are checked here, by `surplus`.
+ * All connections of a node, by id and by the stage of their life cycle. Callers check how many connections a stage may
+ * hold before they add one. The exceptions are replaced connections (`losing`) and closing ones (`leaving`), whose
+ * excess the method `surplus` finds.
  */
 export class ConnectionTable {
   readonly #limits: LinkLimits;
   readonly #byId = new Map<ConnectionId, ConnectionState>();
-  /** The connections of each stage, oldest first. A stage has one timeout, so its first connection expires first. */
+  /**
+   * The connections in each stage of the life cycle, oldest first. All connections in a stage have the same timeout, so
+   * the first one expires first.
+   */
   readonly #stages: Readonly<Record<Stage, Set<ConnectionState>>> = {
     dialling: new Set(),
     accepted: new Set(),
@@ -74,7 +79,10 @@ export class ConnectionTable {
     return this.#byId.get(id);
   }
 
-  /** The connections of a stage, oldest first. A copy, so that callers can change their stages while iterating. */
+  /**
+   * The connections in one stage of the life cycle, oldest first. The result is a copy, so that callers can move
+   * connections to other stages while iterating.
+   */
   in(stage: Stage): ConnectionState[] {
     return [...this.#stages[stage]];
   }
@@ -119,7 +127,10 @@ export class ConnectionTable {
     this.#stages[connection.stage].delete(connection);
   }
 
-  /** The oldest `losing` or `leaving` connection, if either stage holds more than `maxLinks`. */
+  /**
+   * Returns the oldest connection that was replaced by a better one (`losing`) or is being closed (`leaving`), if there
+   * are more than `maxLinks` in either of those stages.
+   */
   surplus(): ConnectionState | undefined {
     for (const stage of ['losing', 'leaving'] as const) {
       if (this.#stages[stage].size > this.#limits.maxLinks) return first(this.#stages[stage]);
@@ -131,7 +142,10 @@ export class ConnectionTable {
     return EXPIRING.flatMap((stage) => this.in(stage).filter((connection) => this.#expiresMs(connection) <= nowMs));
   }
 
-  /** The monotonic time at which the next connection exceeds the timeout of its stage, or `Infinity`. */
+  /**
+   * The monotonic time at which the next connection times out, for example because its handshake takes too long. It is
+   * `Infinity` if no connection has a timeout.
+   */
   get earliestMs(): number {
     const firsts = EXPIRING.map((stage) => first(this.#stages[stage]));
     return Math.min(...firsts.map((connection) => (connection === undefined ? Infinity : this.#expiresMs(connection))));

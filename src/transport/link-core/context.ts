@@ -28,8 +28,8 @@ export class LinkContext {
   }
 
   /**
-   * Whether `maxLinks` allows another dial beside `underWay` pending ones. Links whose {@link LinkNeed} is below
-   * `needed` do not count, because they can be evicted.
+   * Whether `maxLinks` allows another dial while `underWay` dials are pending. Only the links to peers that the user
+   * added or named by address count towards the limit, because all other links can be evicted.
    */
   mayDial(underWay: number): boolean {
     const { maxLinks } = this.limits;

@@ -1,4 +1,7 @@
-/** Resolves duplicate connections to the same peer, by the rule in the header of link-core.ts. Sans-I/O. */
+/**
+ * Decides which of two connections to the same peer carries the link, and closes the other without losing messages. The
+ * header of link-core.ts has the full rule. Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connection-table.ts';
 import type { LinkContext } from './context.ts';
@@ -65,14 +68,14 @@ export class DuplicateConnections {
   }
 
   /**
-   * Handles the peer's goaway on a connection that lost to a better one. The side that receives the second goaway
-   * closes the connection, because nothing is in flight then.
+   * Handles the peer's goaway on a duplicate connection that is being dropped. Both sides send goaway on it. The side
+   * that receives one after sending its own closes the connection, because nothing is in flight then.
    */
   givenUp(peer: PeerId, connection: ConnectionState): void {
     connection.heardGoaway = true;
     if (connection.saidGoaway) this.#context.leave(connection, DUPLICATE);
-    // The better connection may not be ready here yet. Until it is, we keep sending on this one, which the peer still
-    // reads.
+    // The peer has moved the link to another connection, whose handshake may not be complete at this end yet. Until it
+    // is, this node keeps sending on the old connection, which the peer still reads.
     else if (connection.stage === 'losing' || this.fallBack(connection)) this.#lose(peer, connection);
   }
 

@@ -43,7 +43,10 @@ export type LinkNeed = 'idle' | 'used' | 'needed';
 
 /** An input of the link core. */
 export type LinkInput =
-  /** This machine woke from sleep or changed networks. `readings` covers each linked connection. */
+  /**
+   * This machine woke from sleep or changed networks. `readings` has the count of received frames and the size of the
+   * send buffer for each link's connection.
+   */
   | { readonly type: 'Woken'; readonly readings: readonly Reading[] }
   /** A request to dial an address, without retries. The connection id is a new one, from `LinkCore.nextId`. */
   | { readonly type: 'DialRequested'; readonly connection: ConnectionId }
@@ -73,7 +76,10 @@ export type LinkInput =
   | { readonly type: 'DisconnectRequested'; readonly peer: PeerId; readonly reason: string }
   /** The node is closing: accept and dial nothing from now on. */
   | { readonly type: 'CloseRequested' }
-  /** The core's timer fired. `readings` covers each linked connection. */
+  /**
+   * The link core's timer fired. `readings` has the count of received frames and the size of the send buffer for each
+   * link's connection.
+   */
   | { readonly type: 'TimerFired'; readonly readings: readonly Reading[] };
 
 /** An effect that the link core asks its I/O adapter to perform. */

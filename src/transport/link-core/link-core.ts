@@ -100,7 +100,7 @@ export class LinkCore {
     }
   }
 
-  // From a connection to a link.
+  // The methods below admit new connections, and turn authenticated ones into links.
 
   #onDialRequested(id: ConnectionId): void {
     const { connections, closing, nowMs } = this.#context;
@@ -182,7 +182,7 @@ export class LinkCore {
     this.#context.connections.move(connection, 'leaving', this.#context.nowMs);
   }
 
-  // The end of a link.
+  // The methods below end links and close their connections.
 
   #onGoawayReceived(id: ConnectionId, reason: string): void {
     const connection = this.#context.connections.get(id);
@@ -210,7 +210,8 @@ export class LinkCore {
     if (peer === undefined) return;
     this.#context.links.delete(peer);
     this.#context.emit({ type: 'Down', peer, reason, isBroken: reason === LOST && !heardGoaway });
-    // Messages still in flight on losing connections belong to this link, and must not reach the next one.
+    // Also close the older connections from which this link had migrated. Messages still in flight on them belong to
+    // the link that just ended, and must not be delivered on the next link to this peer.
     for (const other of this.#context.connections.in('losing'))
       if (other.peer === peer) this.#context.leave(other, reason);
   }
@@ -240,7 +241,7 @@ export class LinkCore {
     }
   }
 
-  // Timers.
+  // The methods below check the links and the timeouts of connections, and set the link core's timer.
 
   /** Probes every link after sleep or a network change, because links may have died silently. */
   #onWoken(readings: readonly Reading[]): void {

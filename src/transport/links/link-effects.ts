@@ -23,7 +23,10 @@ export interface OpenLink {
 }
 
 export interface LinkEffectRunnerPort {
-  /** The core's timer fired. `readings` covers each linked connection. */
+  /**
+   * The link core's timer fired. `readings` has the count of received frames and the size of the send buffer for each
+   * link's connection.
+   */
   onTimer(readings: readonly Reading[]): void;
 }
 

@@ -35,7 +35,8 @@ const loadDnsaddr = /* @__PURE__ */ lazily(() => import('../address/dnsaddr.ts')
 const NETWORK_KEY_BYTES = 32;
 
 /**
- * The result of `Links.search`. `peer` answered, if any did. `isForeign`: only services other than hearsay answered.
+ * The result of `Links.search`, which dials several addresses until one answers. `peer` is the peer that answered, if
+ * any did. `isForeign` is true if only services other than hearsay answered.
  */
 export interface SearchResult {
   readonly peer: PeerId | undefined;
@@ -55,8 +56,8 @@ export class Links {
   readonly #openLinks: ReadonlyMap<PeerId, OpenLink>;
   readonly #listenings = new Set<Listening>();
   /**
-   * Pending dials, by address, expected peer and `vet` flag. Concurrent dials that agree in all three share one
-   * promise.
+   * The pending dials. Concurrent dials share one promise if they agree in the address, the expected peer, and whether
+   * the address must be approved before it is dialled (`vet`).
    */
   readonly #dials = new Map<string, Promise<PeerId>>();
   readonly #inputs: LinkInput[] = [];
@@ -119,8 +120,8 @@ export class Links {
   }
 
   /**
-   * Opens a LAN listener that accepts only connections whose path holds an admitted key (address/relay-address.ts). The
-   * listener can be closed on its own.
+   * Opens a listener for the local network. It accepts a connection only if the URL ends in `/near/<access key>`, and
+   * `admits` approves that access key. The listener can be closed on its own.
    * @throws HearsayError as {@link listen}
    */
   async openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
@@ -312,7 +313,8 @@ export class Links {
     const isAddress = !isPeerId(target);
     const dial = (address: string): Promise<PeerId> =>
       this.#dial(address, isAddress ? parseAddress(address).peer : target, !isAddress);
-    // Limits parallel attempts: with many pals offline, they would leave no slot for a dial that a user waits for.
+    // Try several of a peer's addresses in parallel only while few dials are pending. Otherwise the dials to many
+    // offline pals would leave no slot for a dial that a user waits for.
     const mayHurry = (): boolean => this.#dials.size < this.#options.limits.maxLinks / 4;
     try {
       const addresses = isAddress
@@ -339,8 +341,8 @@ export class Links {
     if (this.#closing !== undefined) throw closed();
   }
 
-  // Inputs of the link core. The core is never re-entered, and the owner of `Links` never gets an event from within its
-  // own call to `Links`.
+  // The methods below pass inputs to the link core. They ensure that the core is never re-entered, and that the code
+  // which uses `Links` never gets an event from within its own call to `Links`.
 
   #call(input: LinkInput): void {
     this.#step(input);

@@ -34,7 +34,10 @@ export interface OpenConnection {
   readonly address: string | undefined;
   /** The peer that must answer our dial, if we know it. */
   readonly expected: PeerId | undefined;
-  /** Whether to ask {@link LinksOptions.vet} before dialling. */
+  /**
+   * Whether {@link LinksOptions.vet} must approve the address before it is dialled, because the address did not come
+   * from this node's user.
+   */
   readonly vet: boolean;
   readonly abort: AbortController;
   /** A hole-punched socket, which is already open and needs no dial. */
@@ -49,7 +52,7 @@ export interface OpenConnection {
   reported: boolean;
 }
 
-/** Bytes over the wire. */
+/** The numbers of bytes that were sent and received over the network. */
 export interface Traffic {
   readonly sentBytes: number;
   readonly receivedBytes: number;
@@ -60,8 +63,9 @@ export interface OpenConnectionsPort {
   /** The listener for all events of a connection's channel except its close, which goes to {@link onGone}. */
   listenerFor(connection: OpenConnection): Omit<ChannelListener, 'onClose'>;
   /**
-   * The socket is closed, or there never was one. The connection is already removed from the table, but `report` has
-   * not been called for it.
+   * Called when a connection's socket has closed, or its dial failed before there was a socket. `OpenConnections` has
+   * already forgotten the connection, but has not reported a failure: the handler calls `OpenConnections.report` for
+   * that.
    */
   onGone(connection: OpenConnection, reason: string, error: HearsayError | undefined): void;
   isUp(peer: PeerId): boolean;
@@ -108,7 +112,11 @@ export class OpenConnections {
     return [...this.#connections.values()].reduce((sum, { channel }) => plus(sum, channel), this.#past);
   }
 
-  /** Listens on an address. @param onVisitor handles dials of relay and LAN paths under that address */
+  /**
+   * Listens on an address.
+   * @param onVisitor handles dials of the URL paths under that address that belong to a circuit relay (`/wait`,
+   *   `/to/…`) or to discovery in the local network (`/near/…`)
+   */
   listen(
     address: string,
     onConnection: (socket: Connection) => void,
@@ -231,7 +239,8 @@ function notDialled(address: string): HearsayError {
 
 function dialError(fault: ChannelFault, address: string): HearsayError {
   const error = handshakeError(fault, address);
-  // A relay may accept a dial before it knows that the callee will not answer.
+  // A relay may accept a dial before it knows that the peer behind it will not answer. So a relayed connection that
+  // ends during the handshake means that the peer is unreachable, and not that the handshake went wrong.
   const isNobody = isRelayAddress(parseAddress(address).url) && ['closed', 'lost'].includes(fault.reason);
   return isNobody ? unreachable(address, error) : error;
 }

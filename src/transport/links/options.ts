@@ -38,7 +38,10 @@ export interface LinkEvents {
   onDrained(peer: PeerId): void;
 }
 
-/** The verdict of {@link LinksOptions.vet} on an address. */
+/**
+ * The verdict on whether this node may dial an address that its user did not name. If it may, `admits` checks each IP
+ * address that the host name resolves to.
+ */
 export type Vetted = { readonly ok: false } | { readonly ok: true; readonly admits?: (ip: string) => boolean };
 
 export interface LinksOptions {
@@ -63,7 +66,10 @@ export interface LinksOptions {
    * default all are needed.
    */
   readonly needOf?: (peer: PeerId) => LinkNeed;
-  /** Handles dials of relay paths under this node's listening addresses. */
+  /**
+   * Handles dials of the URL paths at which this node acts as a circuit relay: `/wait` and `/to/<reservation id>` under
+   * its listening addresses.
+   */
   readonly onVisitor?: (visitor: Visitor) => void;
   readonly events: LinkEvents;
 }

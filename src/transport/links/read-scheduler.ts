@@ -1,8 +1,8 @@
 /**
  * Fair scheduling of reads between connections. Once the messages of an event-loop turn have taken 10 ms, connections
- * of ordinary peers wait for the next turn. A needed peer, such as a pal, waits only once its own messages have taken
- * 10 ms. A waiting connection is paused, so TCP slows its sender. A connection without competitors gets all the time
- * there is. I/O adapter.
+ * of ordinary peers wait for the next turn. A peer that the user added or named by its address waits only once its own
+ * messages have taken 10 ms. A waiting connection is paused, so TCP slows its sender. A connection without competitors
+ * gets all the time there is. I/O adapter.
  */
 import { nextTurn } from '#platform';
 import type { Connection, ConnectionListener } from '../transport.ts';
@@ -13,8 +13,8 @@ import type { Connection, ConnectionListener } from '../transport.ts';
  */
 const TURN_MS = 10;
 /**
- * The scheduler starts a new turn only once message handlers have used this much time. Less carries over, so that a
- * quiet node does not schedule a callback for each message.
+ * The scheduler resets its time budget in the next event-loop turn only once message handlers have used this much time.
+ * A smaller amount stays on the account, so that a quiet node does not schedule a callback for each message.
  */
 const CARRY_OVER_MS = 1;
 
@@ -82,7 +82,7 @@ export class ReadScheduler {
     this.#usedMs = 0;
     for (const reader of this.#waiting) {
       if (!this.#mayRun(reader)) continue;
-      // A reader with more messages is added again, at the end of the set.
+      // Round-robin: a connection that has more messages after this one is added again, at the end of `#waiting`.
       this.#waiting.delete(reader);
       const call = reader.waiting.shift();
       if (call !== undefined) this.#run(reader, call);

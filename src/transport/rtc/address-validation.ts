@@ -32,8 +32,8 @@ export interface UdpSender {
 /** The ICE credentials that a caller stated in its first packet. */
 export interface Caller extends UdpSender {
   /**
-   * The ICE username fragment that the caller uses for this node: the caller's ICE password in hex, then any relay
-   * path.
+   * The ICE username fragment that the caller uses for this node. It consists of the caller's ICE password in hex,
+   * followed by `/wait` or `/to/<reservation id>` if the caller wants to use this node as a circuit relay.
    */
   readonly called: string;
   readonly name: string;
@@ -54,7 +54,10 @@ const CALL =
 export class AddressValidator {
   readonly #password: string;
   readonly #send: (packet: Buffer, to: UdpSender) => void;
-  /** Callers with a pending challenge, by source address, oldest first. */
+  /**
+   * The callers that have yet to answer the STUN request which tests their source address, by that address, oldest
+   * first.
+   */
   readonly #challenged = new Map<string, Challenged>();
 
   /** @param password this node's ICE password, which is part of its address */
@@ -63,7 +66,10 @@ export class AddressValidator {
     this.#send = send;
   }
 
-  /** Handles a packet from a source without a connection. @returns the caller, once it has answered its challenge */
+  /**
+   * Handles a packet from a source address that has no connection yet.
+   * @returns the caller, once it has proved that address by answering the STUN request that this node sent there
+   */
   received(packet: Buffer, from: UdpSender): Caller | undefined {
     const key = keyOf(from);
     const known = this.#challenged.get(key);

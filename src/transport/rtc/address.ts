@@ -1,4 +1,7 @@
-/** Parses WebRTC addresses, `rtc://<IP address>:<port>/<fingerprint>`, which may end in a relay path. Sans-I/O. */
+/**
+ * Parses WebRTC addresses, `rtc://<IP address>:<port>/<fingerprint>`, which may end in the path of a circuit relay,
+ * such as `/to/<reservation id>`. Sans-I/O.
+ */
 import { HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../address/address.ts';
 import { pathSuffixIn } from '../address/relay-address.ts';
@@ -8,7 +11,7 @@ export interface RtcAddress {
   readonly url: string;
   readonly host: string;
   readonly port: number;
-  /** SHA-256 of the certificate, in base64url; "" if there is none. */
+  /** The SHA-256 hash of the listener's DTLS certificate, in base64url; "" if the address has no fingerprint. */
   readonly fingerprint: string;
   /** The relay path: `/wait`, `/to/<reservation id>` or "". */
   readonly door: string;

@@ -92,7 +92,7 @@ export class DataConnection implements Connection {
     nextTurn(() => this.#read());
   }
 
-  // Events of the data channel.
+  // The underlying data channel calls the methods below when it opens, receives a message or closes.
 
   opened(): void {
     this.#roomBytes = WINDOW_BYTES;
@@ -105,7 +105,8 @@ export class DataConnection implements Connection {
     if (data.length > MAX_MESSAGE_BYTES) return this.#stop('too-large');
     this.#inbox.push(data as Uint8Array | typeof BYE);
     if (data !== BYE) this.#unreportedBytes += data.length + HEAD_BYTES;
-    // The last message may start within the window and end past it.
+    // Close the connection if the peer exceeds the flow-control window. The peer's last message may start within the
+    // window and end past it, so the check allows for one more message.
     if (this.#unreportedBytes > WINDOW_BYTES + MAX_MESSAGE_BYTES + HEAD_BYTES) return this.#stop('too-much');
     this.#read();
   }
@@ -141,8 +142,8 @@ export class DataConnection implements Connection {
   }
 
   /**
-   * Delivers received messages. If the connection was closed without ever having a listener, discards them up to the
-   * other end's {@link BYE}.
+   * Delivers received messages to the listener. If the connection was closed without ever having a listener, it
+   * discards them instead, in order to reach the other end's end-of-stream marker and finish closing.
    */
   #read(): void {
     while (this.#endReason === undefined && !this.#paused && (this.#listener !== undefined || this.#closing)) {
@@ -162,7 +163,8 @@ export class DataConnection implements Connection {
   }
 
   #onBye(): void {
-    // The end that receives the second BYE closes the channel, so that the first BYE is not lost with it.
+    // Both ends send the end-of-stream marker `BYE`. Only the end that has already sent its own closes the data channel
+    // now, because closing right after sending could lose the marker.
     if (this.#saidBye) this.#channel.end();
     else this.#channel.send(BYE);
     unref(setTimeout(() => this.#channel.end(), CLOSE_TIMEOUT_MS));

@@ -20,7 +20,7 @@ export interface RtcEndpoint {
   begin(offer?: EndpointDescription): Promise<void> | void;
   /** Resolves when ICE candidate gathering is complete. */
   readonly gathered: Promise<void>;
-  /** This endpoint's description, for signalling. */
+  /** Returns this endpoint's ICE and DTLS parameters, which are sent to the other endpoint as an offer or an answer. */
   own(): EndpointDescription;
   /** Applies the other endpoint's answer to this endpoint's offer. */
   answered(answer: EndpointDescription): Promise<void> | void;
@@ -45,9 +45,10 @@ export function dial(open: Open, to: RtcAddress, signal: AbortSignal): Promise<C
 }
 
 /**
- * Synthesises the answer of a listening node. There is no signalling, so the listener's username fragment is made to
- * hold the dialler's ICE password and the relay path: the first STUN packet then tells the listener all it needs. The
- * listener's ICE password is its certificate's fingerprint.
+ * Synthesises the WebRTC answer of a listening node from its address. There is no signalling, so the listener's ICE
+ * username fragment is made to hold the dialler's ICE password and the URL path that the dialler asks for, if it dials
+ * a circuit relay: the first STUN packet then tells the listener all it needs. The listener's ICE password is its
+ * certificate's fingerprint.
  * @param password the dialler's ICE password
  */
 function listenerAt({ host, port, fingerprint, door }: RtcAddress, password: string): EndpointDescription {
@@ -93,7 +94,8 @@ function connect(
     const cancel = (): void => end.connection.terminate();
     const timeout = unref(setTimeout(cancel, timeoutMs));
     signal.addEventListener('abort', cancel, { once: true });
-    // Deferred, because browsers handle it badly when a connection is closed from within their own calls.
+    // Cancel in the next event-loop turn, because browsers handle it badly when a WebRTC connection is closed from
+    // within their own calls.
     agree(end).catch(() => nextTurn(cancel));
   });
 }

@@ -16,7 +16,8 @@ export interface EndpointDescription {
   /** SHA-256 of the endpoint's DTLS certificate, in hex. */
   readonly fingerprint: string;
   /**
-   * The endpoint's role in the offer/answer exchange. The answerer starts the DTLS handshake, because it is ready last.
+   * The endpoint's role in WebRTC's offer/answer exchange. The answerer starts the DTLS handshake, because it is the
+   * last of the two endpoints to become ready.
    */
   readonly part: 'offer' | 'answer';
   readonly candidates: readonly Candidate[];
@@ -28,14 +29,20 @@ export interface HolePunchOptions {
   readonly stun: readonly Candidate[];
   /** The host to report as the new connection's `remoteHost`, so that limits per address range apply to it. */
   readonly remoteHost: string;
-  /** The other endpoint's offer. Without one, this node makes the offer. */
+  /** The WebRTC offer (ICE and DTLS parameters) that the other peer sent. Without one, this node makes the offer. */
   readonly offer?: EndpointDescription;
-  /** Signals this endpoint's description. Resolves with the answer, if the description is an offer. */
+  /**
+   * Sends this endpoint's ICE and DTLS parameters to the other peer, over the existing link. If they are a WebRTC
+   * offer, the promise resolves with the other peer's answer.
+   */
   tell(own: EndpointDescription): Promise<EndpointDescription | undefined>;
   readonly signal: AbortSignal;
 }
 
-/** The most host candidates in a description. Server-reflexive ones, from STUN, have a bound of their own. */
+/**
+ * The most ICE host candidates (local addresses) that an endpoint signals. Server-reflexive candidates, which come from
+ * STUN, have a bound of their own.
+ */
 export const MAX_HOST_CANDIDATES = 6;
 export const MAX_REFLEXIVE_CANDIDATES = 2;
 export const MAX_CANDIDATES: number = MAX_HOST_CANDIDATES + MAX_REFLEXIVE_CANDIDATES;
@@ -50,7 +57,10 @@ export function isMdnsName(host: string): boolean {
   return MDNS_NAME.test(host);
 }
 
-/** Removes mDNS candidates from a description, for endpoints that cannot resolve them. */
+/**
+ * Removes the ICE candidates that are mDNS names from an endpoint's parameters, for a receiver that cannot resolve such
+ * names.
+ */
 export function withoutMdnsCandidates(end: EndpointDescription): EndpointDescription {
   return { ...end, candidates: end.candidates.filter(({ host }) => !isMdnsName(host)) };
 }

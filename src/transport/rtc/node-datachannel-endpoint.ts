@@ -42,7 +42,7 @@ export function openNative(
         if (typeof message === 'string') channel.sendMessage(message);
         else channel.sendMessageBinary(message);
       } catch {
-        // The channel has just closed, and its close event follows.
+        // Ignore the failed send: the data channel has just closed, and its close event follows.
       }
     },
     end: () => {

@@ -36,7 +36,7 @@ export function writeSdp({ name, password, fingerprint, part, candidates }: Endp
   ].join('\r\n');
 }
 
-/** Extracts this endpoint's description from the SDP of the local WebRTC library. */
+/** Extracts this endpoint's ICE and DTLS parameters from the SDP that the local WebRTC library produced. */
 export function readOwnSdp(sdp: string, part: EndpointDescription['part']): EndpointDescription {
   const value = (name: string): string => new RegExp(`^a=${name}(\\S+)`, 'm').exec(sdp)?.[1] ?? '';
   const candidates = (kind: string, max: number): readonly Candidate[] =>

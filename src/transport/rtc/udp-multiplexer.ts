@@ -12,7 +12,10 @@ import { ignore, LOOPBACK, LoopbackProxy } from './loopback-proxy.ts';
 import { StunResponder } from './stun.ts';
 import type { UdpSockets } from './udp-sockets.ts';
 
-/** Handlers of inbound connections, and of dials of relay paths. */
+/**
+ * A listener's handlers: one for ordinary inbound connections, and one for callers that use this node as a circuit
+ * relay.
+ */
 export interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
@@ -24,7 +27,7 @@ export class UdpMultiplexer {
   readonly #sockets: UdpSockets;
   readonly #validator: AddressValidator;
   readonly #stun = new StunResponder();
-  /** The proxy of each caller, by source address. */
+  /** For each caller's source address, the UDP proxy that forwards its packets to its native WebRTC endpoint. */
   readonly #proxies = new Map<string, LoopbackProxy>();
   /** The current listener's handlers. Undefined after the listener has closed, while its connections stay open. */
   reception: InboundHandlers | undefined;
@@ -59,7 +62,8 @@ export class UdpMultiplexer {
     const caller = this.reception === undefined ? undefined : this.#validator.received(packet, from);
     if (caller === undefined) return;
     const proxies = [...this.#proxies.values()];
-    // A multihomed caller sends the same check from each of its addresses, and gets one proxy.
+    // A caller with several network interfaces sends the same ICE connectivity check from each of its addresses. Only
+    // the first address gets a loopback proxy, and so a connection.
     if (
       proxies.some((other) => other.caller.called === caller.called) ||
       !makeRoom(

@@ -20,9 +20,12 @@ const MAX_OWN = 16;
 export class UdpSockets {
   /** The packet handler. Set it in the event-loop turn in which `open` resolves, or packets are lost. */
   onPacket: (packet: Buffer, from: UdpSender) => void = ignore;
-  /** The socket bound to the requested host. It receives all packets that no per-address socket takes. */
+  /**
+   * The socket bound to the requested host, which may be a wildcard such as `0.0.0.0`. It receives the packets for all
+   * local IP addresses that have no socket of their own.
+   */
   readonly #main: Socket;
-  /** The per-address sockets, by local address. */
+  /** A socket for each local IP address, so that a reply can leave from the address that received the request. */
   readonly #own = new Map<string, Socket>();
   readonly #stopWaking: () => void;
 
@@ -39,7 +42,8 @@ export class UdpSockets {
     const first = await bind(host, port);
     if (host !== '0.0.0.0' && host !== '::') return new UdpSockets(first, () => []);
     // The exclusive bind above proved that no other program has the UDP port, which is now bound again with `reuseAddr`
-    // to share it with the per-address sockets. A bind with `reuseAddr` would not have noticed.
+    // to share it with one socket for each local IP address. A bind with `reuseAddr` alone would not have noticed
+    // another program.
     const { port: free } = first.address();
     await new Promise<void>((resolve) => first.close(resolve));
     const hosts = (): readonly string[] => localHosts().filter((own) => host === '::' || isIPv4(own));

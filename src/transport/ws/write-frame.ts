@@ -37,8 +37,8 @@ export function writeFrame(socket: Duplex, message: Uint8Array, isClient: boolea
     frame[2] = length >>> 8;
     frame[3] = length;
   }
-  // A client must mask its frames, but a zero mask leaves the payload as it is. `noMask` in ws.ts says why that is
-  // safe.
+  // A WebSocket client must mask its frames, but a zero mask leaves the payload as it is. Random masks keep an attacker
+  // from choosing the bytes on the wire, which encryption already prevents here (see `noMask` in ws.ts).
   if (isClient) frame.writeInt32BE(0, headerBytes - MASK_BYTES);
   frame.set(message, headerBytes);
   socket.write(frame, onSent);

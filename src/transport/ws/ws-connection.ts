@@ -79,7 +79,8 @@ export class WsConnection implements Connection {
   /** Sends through `ws`, which keeps the bytes until the system has taken them. */
   #queue(message: Uint8Array): void {
     if (message.length > MAX_WS_FRAME_BYTES) this.#hold();
-    // Fragments a long message for proxies. It makes at most four fragments, and every node accepts up to 16.
+    // Send a long message in fragments, because some HTTP proxies cut a connection at long WebSocket frames. The
+    // longest message makes four fragments, and every node accepts up to 16.
     let at = 0;
     for (; !SENDS_WHOLE && message.length - at > MAX_WS_FRAME_BYTES; at += MAX_WS_FRAME_BYTES)
       this.#webSocket.send(message.subarray(at, at + MAX_WS_FRAME_BYTES), { fin: false });

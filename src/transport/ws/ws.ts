@@ -84,11 +84,17 @@ export function wsTransport(options: WsTransportOptions = {}): Transport {
   };
 }
 
-/** Handlers of inbound connections, and of dials of relay paths. */
+/**
+ * A listener's handlers: one for ordinary inbound connections, and one for callers that use this node as a circuit
+ * relay.
+ */
 interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
-  /** Announced hosts, from which the page that this node serves may be loaded. */
+  /**
+   * The host names in the node's option `announce`. If the web page that this node serves was loaded from one of them,
+   * that page may dial the node.
+   */
   readonly hosts: ReadonlySet<string>;
 }
 
@@ -205,7 +211,8 @@ const OWN_COMPUTER = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 /**
  * Whether a request comes from a web page that may not dial this node. Browsers always send the page's origin, and
- * nodes never do. Against DNS rebinding, the node's own page is trusted only at an IP address and at announced names.
+ * nodes never do. Against DNS rebinding, the node's own page is trusted only at an IP address and at the host names in
+ * the option `announce`.
  */
 function isForeignPage(
   { headers: { origin, host = '' } }: IncomingMessage,
@@ -214,7 +221,8 @@ function isForeignPage(
 ): boolean {
   if (origin === undefined || OWN_COMPUTER.test(origin)) return false;
   if (origins.includes(origin) || origins.includes('*')) return false;
-  // The node's own page at an announced name is recognised by `Origin` alone, because a proxy may rewrite `Host`.
+  // The node's own page at a host name from the option `announce` is recognised by `Origin` alone, because a reverse
+  // proxy may rewrite `Host`.
   if (page !== undefined && URL.canParse(origin) && hosts.has(new URL(origin).hostname)) return false;
   const name = host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
   const isOurs = page !== undefined && [`http://${host}`, `https://${host}`].includes(origin) && isIP(name) > 0;
@@ -334,8 +342,8 @@ function dial(
     webSocket.once('unexpected-response', (_request, response) => {
       const { statusCode = 0 } = response;
       const answered = new Error(`Answered with HTTP status ${statusCode}`);
-      // A proxy whose node is offline answers with 5xx, or with 404 if it has a route only while the node runs. Any
-      // other refusal of a WebSocket is not from hearsay.
+      // A reverse proxy in front of an offline node answers with 5xx, or with 404 if it has a route only while the node
+      // runs. Any other HTTP status means that the server is not hearsay.
       if (statusCode >= 500 || statusCode === 404) fail(answered);
       else notHearsay(answered);
       webSocket.terminate();
