@@ -1,7 +1,8 @@
 /**
  * `hearsay/sim`: a deterministic discrete-event simulator (docs/internals/simulator.md). `simulate` runs thousands of
  * hearsay's protocol cores, and `simulateApp` runs your app on real nodes. The same options and seed give the same run.
- * Only `apps`, `removal` and this file, which measures time and memory, depend on the platform.
+ * The simulator is independent of the platform, except for the folders `apps` and `removal`, and this file, which
+ * measures time and memory.
  */
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import { expectObject } from '../../base/argument-checks.ts';

@@ -112,8 +112,8 @@ function toolsFor(
     },
     again: (listening) => {
       const address = given.get(listening) ?? '';
-      // The dial address may differ from the listen address, as with a relay. So reuse the listen address, unless its
-      // port was 0, which would pick another port.
+      // To listen at the same place again, reuse the address that was given to `listen`, since the address to dial may
+      // differ from it, as with a relay. The exception is port 0, which would pick another port.
       return parseAddress(address).port === 0 ? listening.address : address;
     },
     dial: (address) => transport.dial(address, new AbortController().signal),

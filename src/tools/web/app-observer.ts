@@ -24,8 +24,8 @@ export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' |
 /** The minimum interval between refreshes of a message's delivery states, since its trace events come in bursts. */
 const THROTTLE_MS = 80;
 /**
- * The most transmissions (`HopView`) buffered for messages that are not in the view model yet (our choice: more than
- * one message's fan-out).
+ * The most records of a message crossing a link that are buffered for messages that are not in the view model yet (our
+ * choice: more than one message's fan-out).
  */
 const MAX_EARLY = 1_000;
 /** The number of recent messages whose delivery states are refreshed when pals, links or the config change. */
@@ -36,7 +36,10 @@ export class AppObserver {
   readonly #app: ShownApp;
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
-  /** Transmissions traced before their message is in the view model. Some of those messages never get there. */
+  /**
+   * Records of a message crossing a link, buffered until that message is in the view model. Some of those messages
+   * never get there.
+   */
   readonly #early = new Map<string, HopView>();
   readonly #changed = new Set<string>();
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -82,7 +85,8 @@ export class AppObserver {
   }
 
   #message({ id, mark, data }: Rumor, mine: boolean): void {
-    // Traces identify a message by the first half of its id, as frames do.
+    // The app's `trace$` identifies a message by the first half of its id, as frames on the wire do. So the page uses
+    // that half as the message's id.
     const start = idStartOf(id);
     const message: MessageView = {
       id: start,

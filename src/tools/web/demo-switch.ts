@@ -36,7 +36,7 @@ export class DemoSwitch implements PageSource {
   #current: PageSource | undefined;
   readonly #ready: Promise<void>;
 
-  /** @param practises whether to begin with the demo */
+  /** @param practises whether pages first show the demo with scripted friends, instead of the real node */
   constructor(node: HearsayNode, own: NodeSource, app: string, practises: boolean) {
     [this.#node, this.#real, this.#app] = [node, own, app];
     if (!practises) this.#current = own;

@@ -56,8 +56,8 @@ export class GroupObserver {
   #warn(event: GroupEvent): void {
     const { name, people } = this.#group;
     const text = eventText(event, people);
-    // The page displays a warning that names no peer in every conversation, but one that names a peer only in the
-    // activity log. So an event that the user should see at once is logged without a peer.
+    // If a warning names a peer, the page shows it only in the activity log. If it names none, the page also shows it
+    // in every conversation. So an event that the user should see at once is logged without a peer.
     if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
     else
       this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);
@@ -173,7 +173,10 @@ function contentOf(data: unknown): Content {
   };
 }
 
-/** @param reached the members who sent a receipt */
+/**
+ * Derives a group message's delivery state at each of the other members.
+ * @param reached the members who sent a receipt
+ */
 function deliveriesOf(author: string, people: readonly Member[], reached: readonly string[]): readonly DeliveryView[] {
   return people
     .filter(({ me }) => !me)

@@ -1,4 +1,6 @@
-/** The texts of the web page and the chat about group events, removals and backups, in everyday words. */
+/**
+ * The texts about group events, removals and backups that the web page and the command line show, in everyday words.
+ */
 import type { LeftOutFile } from '../../groups/attachments/backed-up-files.ts';
 import type { GroupEvent, Person } from '../../groups/group.ts';
 import type { StillThere } from '../../groups/devices/me-types.ts';
@@ -33,7 +35,8 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
 }
 
 /**
- * The warning before a member is removed while other members are offline.
+ * The warning before a member is removed while other members are offline: messages and invitations of that member which
+ * only the offline members have seen would be lost.
  * @param unheard the names of the members who are offline
  */
 export function unheardText(name: string, unheard: readonly string[]): string {

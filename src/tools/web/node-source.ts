@@ -89,8 +89,8 @@ export class NodeSource implements PageSource {
       }),
     );
     this.#interval = setInterval(() => void this.#refresh(), REFRESH_MS);
-    // Also close on teardown: `#subscription` ends when the node's events complete, and then unsubscribes the
-    // subscriptions added to it before they see their own completion.
+    // Also close this backend when `#subscription` is torn down. When the node's events complete, RxJS unsubscribes
+    // everything that was added to `#subscription`, so a `complete` handler among those would never run.
     this.#subscription.add(() => this.close());
     void this.#refresh();
   }

@@ -242,7 +242,7 @@ export interface Invitation {
 export interface BackupDownload {
   /** The six words that decrypt the backup. */
   readonly words: string;
-  /** The bytes of the file, in base64. */
+  /** The bytes of the backup file, in base64. */
   readonly data: string;
   /** A sentence that lists the user's files which the backup is missing; '' if there are none. */
   readonly leftOut: string;

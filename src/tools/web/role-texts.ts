@@ -1,4 +1,4 @@
-/** The texts of the web page and the chat about roles, in everyday words. */
+/** The texts about roles in a group that the web page and the command line show, in everyday words. */
 import type { Inviters, Proposal, Role } from '../../groups/group.ts';
 
 const ROLES: Readonly<Record<Role, readonly [other: string, me: string]>> = {
@@ -43,7 +43,11 @@ export function followText(name: string): string {
   return `${name} can then remove anybody, also you, and the present owner no longer counts as the owner for you. Ask the others first: you cannot take it back.`;
 }
 
-/** The warning before a member becomes a reader. @param unheard the names of the members who are offline */
+/**
+ * The warning before a member is made a reader while other members are offline: messages of that member which only the
+ * offline members have seen would be lost.
+ * @param unheard the names of the members who are offline
+ */
 export function unheardReaderText(name: string, unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If ${name} can only read from now on, messages of ${name} that only they have seen are lost.`;
 }

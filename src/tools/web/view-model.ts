@@ -21,7 +21,10 @@ import type {
 
 /** The most activity entries retained for a new page's snapshot (our choice: more than anybody scrolls through). */
 const MAX_ACTIVITY = 200;
-/** The most transmissions retained for a new page's snapshot: ten for each message of a full conversation. */
+/**
+ * The most records of a message crossing a link that are retained for a newly opened page: ten for each message of a
+ * full conversation.
+ */
 const MAX_HOPS = 2_000;
 /**
  * The most attachments whose download progress is retained for a new page's snapshot (our choice: those of the latest

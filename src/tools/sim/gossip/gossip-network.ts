@@ -25,7 +25,10 @@ export interface GossipNetworkOptions {
   readonly latency: Latency;
   readonly random: Random;
   readonly config: (node: NodeIndex) => GossipConfig;
-  /** Nodes that follow the protocol, but record where a rumor first came from. @defaultValue none */
+  /**
+   * Nodes that follow the protocol, but record from which peer they first got each rumor, in order to guess its author.
+   * @defaultValue none
+   */
   readonly spies?: ReadonlySet<NodeIndex>;
   /** Nodes that acknowledge a rumor in proxy passing, and then drop the rumor. @defaultValue none */
   readonly blackHoles?: ReadonlySet<NodeIndex>;

@@ -110,7 +110,10 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     this.step({ type: 'Published', id: rumor.id, body: rumor, bytes: BODY.length });
   }
 
-  /** @returns whether the core accepted the input */
+  /**
+   * Passes an input to this node's gossip core, and performs the resulting effects.
+   * @returns false if the core refused the input, such as a peer's request to subscribe
+   */
   step(input: Input<SimulatedRumor>): boolean {
     this.#network.note(this, input.type);
     let isTaken = true;
@@ -164,7 +167,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     return peers.filter(({ state }) => state === 'had').map(({ peer }) => peer);
   }
 
-  // Links.
+  // The methods below handle this node's subscriptions and links to other nodes.
 
   /** Subscribes to another node's rumors. */
   listenTo(other: GossipNode): void {
@@ -195,7 +198,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     return this.#exchange.peer(other.peer, this.#targets.has(other.peer));
   }
 
-  // Rumors.
+  // The methods below publish rumors, pass them to proxies, and record their arrival.
 
   #publish({ hops, body: rumor, from, had, isHidden }: Of<'Publish'>): void {
     rumor.recordPublisher(this.index, hops);
@@ -264,7 +267,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     if (this.#network.spies.has(this.index)) rumor.firstSpied ??= { from: from.index, to: this.index };
   }
 
-  // The scheduling of the exchange's turns, and the methods of `ExchangeIo`, which the exchange calls.
+  // The methods below schedule the work of this node's exchange, and implement its port `ExchangeIo`.
 
   #scheduleTurn(ms = 0): void {
     const atMs = this.#network.nowMs + ms;

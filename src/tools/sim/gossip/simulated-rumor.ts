@@ -22,7 +22,9 @@ export class SimulatedRumor {
    * The nodes that began a flood of the rumor, in order. They send it with the full hop count, forwarders with less.
    */
   readonly publishers: NodeIndex[] = [];
-  /** The hop on which a spy first received the rumor. */
+  /**
+   * The first transmission of the rumor that reached a spy, one of the colluding nodes that try to identify its author.
+   */
   firstSpied: RumorHop | undefined;
   /** The number of copies with the payload that all nodes received. `headers` counts the copies without a payload. */
   payloads = 0;
@@ -42,7 +44,7 @@ export class SimulatedRumor {
     this.#handed = new Uint8Array(nodes);
   }
 
-  /** Records a node as a publisher if it sends the rumor with the full hop count. */
+  /** Records that a node began a flood of the rumor, which shows in that it sends the rumor with the full hop count. */
   recordPublisher(node: NodeIndex, hops: number): void {
     if (hops === this.hops && !this.publishers.includes(node)) this.publishers.push(node);
   }

@@ -9,7 +9,10 @@ import type { ScenarioOutcome, ScenarioOptions } from '../scenarios/common.ts';
 import { TraceHash } from '../trace-hash.ts';
 import { garbage, SimulatedKeeper, syncAll, SimulatedMember } from './simulated-member.ts';
 
-/** The figures of `removal`. They count the messages sent after the removal. */
+/**
+ * The results of the scenario `removal`, in which a removed group member attacks the group. They count only the
+ * messages sent after the removal.
+ */
 export interface RemovalFigures {
   /** Messages that the removed member reads, although their authors knew of the removal. */
   readonly read: number;
@@ -17,14 +20,17 @@ export interface RemovalFigures {
   readonly lost: number;
   readonly expected: number;
   /**
-   * The run with a keeper that colludes with the removed member: `readWithHelp` counts the same as `read`.
-   * `lateWithHelp` counts the deliveries missing before all members sync directly at the end of the run, and
-   * `lostWithHelp` those still missing afterwards.
+   * Results of a second run, in which the keeper colludes with the removed member. `readWithHelp` counts the messages
+   * that the removed member reads, although their authors knew of the removal. `lateWithHelp` counts the deliveries
+   * missing before all members sync directly at the end of the run, and `lostWithHelp` those still missing afterwards.
    */
   readonly readWithHelp: number;
   readonly lostWithHelp: number;
   readonly lateWithHelp: number;
-  /** The share of members whose `events$` warned that the colluding keeper loses data. */
+  /**
+   * In the run whose keeper colludes with the removed member: the share of members whose `events$` warned that the
+   * keeper loses data.
+   */
   readonly warnedShare: number;
 }
 

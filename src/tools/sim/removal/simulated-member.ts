@@ -23,7 +23,7 @@ import type { KeeperCodec } from '../keepers/keeper-network.ts';
 
 const KEEPER = 'c'.repeat(64) as PeerId;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
-/** The mailbox limits of a real keeper's agent. */
+/** The limits that a real keeper sets on its mailboxes. */
 const MAILBOX_LIMITS = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096, keptMs: MONTH_MS };
 
 /** A keeper with encrypted stores and mailboxes, which can roll back to a snapshot. */
@@ -33,7 +33,10 @@ export class SimulatedKeeper {
   mailboxes: Mailboxes = new Mailboxes(MAILBOX_LIMITS);
   #backup: readonly [disk: ReadonlyMap<string, unknown>, letters: readonly StoredMailboxItem[]] = [new Map(), []];
 
-  /** Takes the snapshot for `rollBack`. @param people the owners of the mailboxes to include */
+  /**
+   * Takes a snapshot of the keeper's stores and mailboxes, which `rollBack` restores.
+   * @param people the owners of the mailboxes to include
+   */
   backUp(people: readonly PeerId[]): void {
     this.#backup = [new Map(this.stores.disk), people.flatMap((id) => this.mailboxes.for(id))];
   }

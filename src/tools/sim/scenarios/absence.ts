@@ -8,7 +8,10 @@ import { flood, graphOf } from '../graph-stats.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
-/** The figures of `absence`. Each message counts once for every node within `hops` links of its author. */
+/**
+ * The results of the scenario `absence`, in which nodes go offline and catch up. Each message counts once for every
+ * node within `hops` links of its author.
+ */
 export interface AbsenceFigures {
   /** Messages that nodes missed while they were away, and got later. */
   readonly missed: number;

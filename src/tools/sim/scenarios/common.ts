@@ -13,19 +13,30 @@ export interface ScenarioOptions {
   readonly seed: number;
   /** The number of test messages from which a scenario computes its figures. */
   readonly messages: number;
-  /** `crash`: shares of the nodes that crash at once, one run for each. */
+  /** For the scenario `crash`: the shares of the nodes that crash at once. The scenario runs once for each share. */
   readonly shares: readonly number[];
-  /** `partition`: how long the network stays split, in minutes. `sybils`: how many minutes to measure. */
+  /**
+   * For the scenario `partition`: how long the network stays split, in minutes. For the scenario `sybils`: how many
+   * minutes to measure.
+   */
   readonly cycles: number;
-  /** `eclipse` and `sybils`: attackers for each honest node, 0 to 10. */
+  /** For the scenarios `eclipse` and `sybils`: the number of attackers for each honest node, 0 to 10. */
   readonly attackers: number;
-  /** `eclipse`: how many nodes are attacked. @defaultValue all */
+  /**
+   * For the scenario `eclipse`: how many nodes are attacked.
+   * @defaultValue all
+   */
   readonly targets?: number | undefined;
-  /** `churn`: share of the nodes that is replaced in each cycle (one HyParView shuffle interval). */
+  /**
+   * For the scenario `churn`: the share of the nodes that is replaced in each cycle (one HyParView shuffle interval).
+   */
   readonly churn: number;
-  /** `absence`: share of the nodes that are offline at any time. `doors`: share of the relays that leave. */
+  /**
+   * For the scenario `absence`: the share of the nodes that are offline at any time. For the scenario `doors`, which
+   * simulates circuit relays: the share of the relays that leave.
+   */
   readonly away: number;
-  /** `doors`: share of the nodes that others can dial. */
+  /** For the scenario `doors`, which simulates circuit relays: the share of the nodes that others can dial. */
   readonly dialable: number;
   /** Lowest and highest latency of a link, one way, 1 to 60,000 ms. */
   readonly latencyMs: readonly [number, number];
@@ -33,22 +44,29 @@ export interface ScenarioOptions {
   readonly jitter: number;
   /** Share of messages that are lost, 0 to 1. */
   readonly loss: number;
-  /** `reach`, `pass`, `absence` and `doors`: the friend graph. @defaultValue `small-world`, and `overlay` for `pass` */
+  /**
+   * For the scenarios `reach`, `pass`, `absence` and `doors`: the friend graph.
+   * @defaultValue `small-world`, and `overlay` for `pass`
+   */
   readonly graph?: GraphName | FriendGraph | undefined;
   /**
-   * `reach`, `pass`, `absence` and `doors`: friends per node, an even number. An overlay and your own graph ignore it.
+   * For the scenarios `reach`, `pass`, `absence` and `doors`: the number of friends per node, which must be even. It is
+   * ignored if `graph` is `overlay` or a graph of your own.
    */
   readonly degree: number;
-  /** `reach`, `pass` and `absence`: adds the links of a HyParView overlay to the friend graph. */
+  /**
+   * For the scenarios `reach`, `pass` and `absence`: whether to add the links of a HyParView overlay to the friend
+   * graph.
+   */
   readonly overlay: boolean;
   /**
-   * `reach`, `pass`, `absence` and `doors`: `hops` in everybody's gossip config, 1 to 15.
+   * For the scenarios `reach`, `pass`, `absence` and `doors`: `hops` in everybody's gossip config, 1 to 15.
    * @defaultValue 5, 10 for `pass`, and 2 for `doors`
    */
   readonly hops?: number | undefined;
   /**
-   * `reach`: `farthest` forwards a later copy again if it has more hops left, as hearsay does. `reference` follows the
-   * rules of Urbit's library.
+   * For the scenario `reach`: the rule for forwarding. With `farthest`, a node forwards a rumor again if a later copy
+   * has more hops left, as hearsay does. `reference` follows the rules of Urbit's library.
    */
   readonly relay: 'farthest' | 'reference';
   /**
@@ -56,11 +74,14 @@ export interface ScenarioOptions {
    * `false`. `reference` follows the rules of Urbit's library instead.
    */
   readonly pass: 'coin' | 'stem' | 'off' | 'reference';
-  /** `pass`: share of the nodes that collude to identify the authors of rumors. */
+  /** For the scenario `pass`: the share of the nodes that collude to identify the authors of rumors. */
   readonly spies: number;
-  /** `pass`: share of the nodes that drop every rumor that they get as a proxy. */
+  /** For the scenario `pass`: the share of the nodes that drop every rumor that they get as a proxy. */
   readonly blackHoles: number;
-  /** In the scenario `pass`: how many messages the spies can link to one unknown author, 1 to 1,000. */
+  /**
+   * For the scenario `pass`: how many messages the colluding nodes (spies) know to have the same author, whom they then
+   * try to identify. It is 1 to 1,000.
+   */
   readonly linked: number;
   /** Called now and then with the progress of the run. */
   readonly progress: (text: string) => void;

@@ -18,7 +18,10 @@ const SETTLE_CYCLES = 10;
 export interface Topology extends Required<Pick<GossipNetworkOptions, 'targets' | 'neighbors'>> {
   /** The union of pals and overlay neighbours. */
   readonly links: FriendGraph;
-  /** The `hear` and `tell` policy that includes all of `links`. */
+  /**
+   * The value of `hear` and `tell` under which a node gossips with all its peers in this topology: `anybody` if there
+   * is an overlay, and otherwise `mutuals`.
+   */
   readonly whos: Whos;
 }
 

@@ -13,7 +13,10 @@ import { bytesOf, dataIn, PLAIN } from '../keepers/plain-codec.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 
-/** The figures of `keepers`. Shares are of all expected deliveries: pairs of a message and another member. */
+/**
+ * The results of the scenario `keepers`. Each share is out of all expected deliveries, which are one for each message
+ * and each member other than its author.
+ */
 export interface KeepersFigures {
   /**
    * Share of the deliveries made within a day without a keeper, if each member is online at a fixed hour. `dailyShare`

@@ -32,25 +32,25 @@ export interface PassFigures {
   readonly recall: number;
   readonly precision: number;
   /**
-   * Share of the rumors whose author the spies identify if they rule out each other as authors. `sharperPrecision` is
-   * the precision of those guesses.
+   * Share of the rumors whose author the colluding nodes (spies) identify if they rule out each other as authors.
+   * `sharperPrecision` is the precision of those guesses.
    */
   readonly sharperRecall: number;
   readonly sharperPrecision: number;
   /**
-   * Share of the rumors whose author the spies identify if they only know when they got a rumor, and from whom.
-   * `timingPrecision` is the precision of those guesses.
+   * Share of the rumors whose author the colluding nodes (spies) identify if they only know when they got a rumor, and
+   * from whom. `timingPrecision` is the precision of those guesses.
    */
   readonly timingRecall: number;
   readonly timingPrecision: number;
   /**
-   * Among the rumors that passed a spy on their random walk before the flood (the stem), the share that the first spy
+   * Among the rumors whose random walk before the flood visited a colluding node (a spy), the share that the first spy
    * received directly from the author.
    */
   readonly predecessorIsOrigin: number;
   /**
-   * Share of the authors that the spies identify from `linked` rumors known to have the same author. The spies rule out
-   * each other as authors.
+   * Share of the authors that the colluding nodes (spies) identify from a series of rumors known to have the same
+   * author. The option `linked` sets the length of the series. The spies rule out each other as authors.
    */
   readonly identifiedAfter: number;
   /** Share of an author's direct peers, pals or overlay neighbours, that get the author's rumor. */
@@ -76,7 +76,8 @@ export interface PassFigures {
 }
 
 /**
- * Enough hops for 10,000 nodes. A rumor floods from the end of its random walk, and has to get back to its author (see
+ * The default hop limit, which is enough for 10,000 nodes. A rumor floods from the end of its random walk. The flood
+ * has to reach the author, who otherwise takes the rumor for lost and publishes it itself (see
  * docs/concepts/proxy-passing.md).
  */
 const DEFAULT_HOPS = 10;
@@ -90,7 +91,10 @@ const LINKED_APART_MS = 1_000;
 const SETTLE_MS = 240_000;
 /** The most rumors per batch. The simulated network frees its rumor records after each batch, to bound memory. */
 const BATCH = 1_000;
-/** The most authors sampled for `identifiedAfter`. With this many, a share of 0.14 is accurate to 0.05. */
+/**
+ * The most authors sampled to measure how often a series of rumors reveals its author. With this many, a share of 0.14
+ * is accurate to 0.05.
+ */
 const LINKED_ORIGINS = 200;
 
 export function runPass(options: ScenarioOptions): ScenarioOutcome<PassFigures> {

@@ -7,7 +7,10 @@ import { flood, graphOf } from '../graph-stats.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
-/** The figures of `reach`, as means over all messages. "Per node" counts only the nodes within `hops`. */
+/**
+ * The results of the scenario `reach`, as means over all messages. The figures "per node" count only the nodes within
+ * the hop limit of the author.
+ */
 export interface ReachFigures {
   /** Share of the nodes within `hops` links of the author that received the rumor. */
   readonly ballShareReached: number;
@@ -20,7 +23,7 @@ export interface ReachFigures {
    * no flood needs fewer.
    */
   readonly floodCopiesPerNode: number;
-  /** Headers of a rumor that were sent without the payload, per node within `hops` of the author. */
+  /** Announcements of a rumor, which are sent without its payload, per node within `hops` links of the author. */
   readonly controlPerNode: number;
 }
 

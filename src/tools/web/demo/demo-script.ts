@@ -54,7 +54,11 @@ const TO_GREETINGS = [
 ];
 const TO_THE_REST = ['Ha! I’ll pass that on', 'Count me in', 'Can I bring my sister?', 'That made my day'];
 
-/** @param sender the peer that forwarded `text` to the responder @param before the number of answers so far */
+/**
+ * Composes a demo peer's answer to the user's message `text`.
+ * @param sender the peer that forwarded `text` to the answering peer
+ * @param before the number of answers so far
+ */
 export function answerTo(text: string, sender: string, before: number): string {
   if (before === 0)
     return sender === YOU

@@ -142,7 +142,10 @@ function title(inviter: string | undefined): string {
   return inviter === undefined ? 'Talk among friends' : `${inviter} wants to talk to you`;
 }
 
-/** Shows the confirmation code that the other device asks about. */
+/**
+ * Shows the confirmation code while this browser is being linked as a new device. The user compares it with the code on
+ * their existing device.
+ */
 function Code(): VNode {
   return (
     <>

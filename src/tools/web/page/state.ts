@@ -150,7 +150,8 @@ function applyMessage(incoming: MessageView): void {
   const latest = new Map(messages.value);
   upsertRecent(latest, incoming);
   messages.value = latest;
-  // The graph showed the user's own message when it was sent, so a late receipt must not bring the message back.
+  // Animate the new transmissions of a group message, but let only a new message from somebody else take over the
+  // graph. The user's own message was shown when it was sent, and a late receipt must not make the graph return to it.
   for (const hop of hopsOf(incoming).slice(before === undefined ? 0 : hopsOf(before).length))
     hopped(hop, isNew && !incoming.mine && isInOpenConversation(incoming));
   if (!isNew) return;

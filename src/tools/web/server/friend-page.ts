@@ -8,7 +8,10 @@ import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
 import { FRIEND_HEADERS, pageFiles } from './static-files.ts';
 import type { PageFile } from './static-files.ts';
 
-/** The path that is probed to tell the friend page from another site at the same address. */
+/**
+ * A file of the page that this node serves to invited friends. Requesting it tells that page from another site at the
+ * same address.
+ */
 const OURS = '/friend.js';
 const ANSWER_MS = 2_000;
 

@@ -155,7 +155,10 @@ class UpdateStreamer {
     return this.#pages < MAX_PAGES ? undefined : [503, `${MAX_PAGES} pages are open already. Close one.`];
   }
 
-  /** @param isAsking true for a HEAD request, which only checks whether the page would be accepted */
+  /**
+   * Answers a page's HTTP request for the stream of updates.
+   * @param isAsking true for a HEAD request, which only checks whether the server would accept the request
+   */
   answer(response: ServerResponse, isAsking: boolean): void {
     const refused = this.refusal();
     if (refused !== undefined) return end(response, ...refused);

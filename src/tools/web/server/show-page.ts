@@ -59,8 +59,8 @@ export interface ShownPage extends AsyncDisposable {
 export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
   check(node, options);
   const { port, practise = false } = options;
-  // If the caller gave an app, await nothing before `NodeSource` subscribes to it, because the app's first messages may
-  // be in flight.
+  // If `options.app` is set, that app is already running, and its first messages may be in flight. So nothing may be
+  // awaited in that case before the page's backend (`NodeSource`) subscribes to the app.
   const own =
     options.app === undefined
       ? await node.run(

@@ -9,7 +9,10 @@ import { authorOf, pathTo } from './propagation-playback.ts';
 import { savePicture } from './save-picture.ts';
 import { demoGraph, messages, nameOf, problem } from '../state.ts';
 
-/** Renders nothing unless `message` comes from a stranger who received the user's previous message. */
+/**
+ * Explains, in the demo, by which path the user's previous message reached the stranger who answered it with `message`.
+ * Renders nothing for any other message.
+ */
 export function DemoStory({ message }: { readonly message: MessageView }): VNode | null {
   const speaker = authorOf(message.id);
   const asked = [...messages.value.values()].findLast(({ mine, at }) => mine && at <= message.at);

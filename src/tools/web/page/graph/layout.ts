@@ -11,9 +11,12 @@ export interface Spot {
 
 export interface GraphLayout {
   readonly spots: ReadonlyMap<string, Spot>;
-  /** For each ring: the SVG path of its outline, and the position of its label. */
+  /**
+   * For each ring of the graph (the people at one distance from the user): the SVG path of its outline, and the
+   * position of its label.
+   */
   readonly waves: readonly { readonly path: string; readonly x: number; readonly y: number }[];
-  /** The space for one person along a ring, in px. */
+  /** The space for one person along a ring (the arc of people at one distance from the user), in px. */
   readonly room: number;
   readonly isDown: boolean;
   /** Whether labels go beside the avatars, because there is no room below. */
@@ -28,11 +31,16 @@ export interface GraphInput {
 
 /** Below this width in px, the layout is vertical. */
 export const NARROW = 620;
-/** The least space per person along a ring, in px, that leaves room for a label below each avatar. */
+/** The least space between neighbouring avatars, in px, that leaves room for a label below each of them. */
 const NAME_PX = 44;
-/** The least space along a ring for a direct friend of the user, as a multiple of that for a more distant person. */
+/**
+ * The least space that the layout gives a direct friend of the user, as a multiple of that for a more distant person.
+ */
 const FRIEND_WEIGHT = 1.2;
-/** How far a ring's outline lies beyond its avatars, as a fraction of the distance between two rings. */
+/**
+ * The people at one distance from the user form a ring. Its outline is drawn this far beyond their avatars, as a
+ * fraction of the distance between two rings.
+ */
 const BETWEEN = 0.42;
 
 export interface HopTree {
@@ -41,10 +49,15 @@ export interface HopTree {
 }
 
 type Point = Omit<Spot, 'ring'>;
-/** Maps a ring and a position along it to a point. @param across from -1 to 1 */
+/**
+ * Maps a position in the radial layout to a point on the screen.
+ * @param ring the distance from the user, in hops
+ * @param across the position among the people at that distance, from -1 to 1
+ */
 type Projection = (ring: number, across: number) => Point;
 
 /**
+ * Positions the people of the friend graph on rings around the user, one ring for each hop of distance.
  * @param minRings the rings to reserve space for, even if they are empty
  * @param columns the columns over which to spread the friends, if they do not fit into one
  */
@@ -76,7 +89,7 @@ function placeOn(isDown: boolean, width: number, height: number, rings: number, 
   const [length, breadth, start, end] = isDown ? [height, width, 44, 44] : [width, height, 54, 62];
   const step = (length - start - end) / (rings - 0.12);
   return (ring, across) => {
-    // Curve the rings, like sound waves.
+    // Bend each row of people who are equally far from the user into an arc, so that the rows look like sound waves.
     const along = ring === 0 ? start : start + step * (ring - 0.12) - step * 0.2 * across ** 2;
     const aside = breadth / 2 + across * (breadth / 2 - edge) + (isDown ? 0 : 6);
     return isDown ? { x: aside, y: along } : { x: along, y: aside };
@@ -139,7 +152,7 @@ function wavesOf(
     const points = Array.from({ length: 33 }, (_each, point) => place(index + 1 + BETWEEN, (point / 16 - 1) * 2));
     const line = points.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
     const middle = place(index + 1 + BETWEEN, 0);
-    // The last ring's outline may lie outside the drawing area, and is then not drawn.
+    // The outline around the most distant people may lie outside the drawing area, and is then not drawn.
     const path = (isDown ? middle.y > height : middle.x > width)
       ? ''
       : isDown

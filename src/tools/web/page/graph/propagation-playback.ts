@@ -6,7 +6,7 @@ import type { HopView } from '../../page-protocol.ts';
 export const shown: Signal<string> = signal('');
 /** Whether the user has pinned the shown message, so that a new one does not replace it. */
 export const isHeld: Signal<boolean> = signal(false);
-/** The shown message's hops whose animation has started. */
+/** The peer-to-peer transmissions of the message in the graph whose animation has started. */
 export const drawn: Signal<readonly HopView[]> = signal([]);
 
 const FLIGHT_MS = 520;
@@ -31,7 +31,7 @@ let isPractice = false;
 /** Whether the user has just sent the shown message. */
 let isOurs = false;
 
-/** Shows a message, and replays its hops from the start. */
+/** Shows a message in the graph, and animates its transmissions from peer to peer from the start. */
 export function show(id: string, hold = false, ours = false): void {
   for (const timer of [...timers, next]) clearTimeout(timer);
   isOurs = ours;
@@ -64,7 +64,8 @@ export function hopped(hop: HopView, isOpen: boolean): void {
   if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
-  // In the demo, the answer to the user's message is pinned, so that later messages do not replace it.
+  // In the demo, the message that follows the user's own is the answer to it. The graph keeps showing that answer, and
+  // later messages do not replace it.
   const isAnswer = isPractice && isOurs;
   next = setTimeout(() => !isHeld.value && show(hop.message, isAnswer), Math.max(0, shownUntil - Date.now()));
 }

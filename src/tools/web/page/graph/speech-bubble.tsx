@@ -32,7 +32,10 @@ const NAME_PX = 90;
 /** Half the width of a label below an avatar. */
 const NAME_HALF_PX = 18;
 const SIDES: readonly Side[] = ['above', 'below', 'before', 'after'];
-/** A bubble whose `Placement.cost` exceeds this covers an avatar or leaves the drawing area, so it fades early. */
+/**
+ * A speech bubble whose position has a higher penalty than this covers an avatar or leaves the drawing area, so it
+ * fades early.
+ */
 const BRIEF_COST = 3;
 
 /** Renders the bubble at the position that covers the fewest people. */
@@ -81,7 +84,10 @@ function sizeOf(bubble: HTMLElement): readonly [number, number] {
   return size;
 }
 
-/** @param shift the bubble's offset from its speaker, as a share of its own size */
+/**
+ * Computes the speech bubble's position on one side of its speaker, and a penalty by which positions are compared.
+ * @param shift the bubble's offset from its speaker, as a share of its own size
+ */
 function placeAt(
   side: Side,
   shift: number,

@@ -143,8 +143,8 @@ function reasonsIn(fates: readonly DeliveryView[]): readonly (readonly [Delivery
 }
 
 /**
- * Lists a group message's delivery states. A large group has no receipts, so its online members have the state `here`,
- * not `has`.
+ * Lists which members have received a group message. A large group has no receipts, so for its members the list can
+ * only say who is online (the state `here`).
  */
 function Members({ message: { fates } }: { readonly message: MessageView }): VNode {
   const [has, here, away] = [withState(fates, 'has'), withState(fates, 'here'), withState(fates, 'away')];

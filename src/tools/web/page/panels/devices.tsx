@@ -79,7 +79,10 @@ function Link({ of: { link: text, page, isLocal } }: { readonly of: Invitation }
   );
 }
 
-/** Confirms the removal of a lost device. A forced removal may lose that device's unreplicated messages. */
+/**
+ * Asks the user to confirm the removal of a lost device. The user can force the removal at once, which may lose
+ * messages of that device that have not been replicated yet.
+ */
 function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readonly device: Device }): VNode {
   const remove = (now: boolean) => async (): Promise<void> => {
     const still = (await ask({ do: 'lose', device: id, now })) as readonly StillThere[];

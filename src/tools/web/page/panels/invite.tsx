@@ -27,8 +27,8 @@ const chosen = signal<string | undefined>(undefined);
  */
 const targetGroup = computed(() => chosen.value ?? (all.value?.app === DEFAULT_CHAT.app ? '' : FRIENDSHIP));
 /**
- * The options of the shown invite link, as one string, until the link is copied or used. While they match, reopening
- * the dialog reuses the link.
+ * The options with which the shown invite link was made, as one string; "" once the link has been copied or used. If
+ * the dialog is reopened with the same options, it shows that link again instead of making a new one.
  */
 let unused = '';
 /** How many people the invite is for. */
@@ -70,7 +70,7 @@ async function prepare(isAsked = false): Promise<void> {
       people: count,
       ...(group !== FRIENDSHIP && { group, befriend: !guests, anyMember }),
     })) as Invitation;
-    // Drop the link if the user changed the options while the node was making it.
+    // Discard the new invite link if the user changed the invite's options while the node was making it.
     if (request === requests) [invitation.value, unused] = [made, guests ? '' : wanted];
   } catch (error) {
     problem.value = anyMember ? `${NOT_FOR_ANY_MEMBER} ${(error as Error).message}` : (error as Error).message;
