@@ -33,9 +33,10 @@ export interface GossipConfig {
    */
   readonly tell: Whos;
   /**
-   * Proxy passing: hides who wrote a message by handing it to another peer first. `true`: a coin toss decides, here and
-   * at each peer that receives it. `'stem'` hides more, like the stem phase of Dandelion++: your own messages always go
-   * through another peer, the same one for about ten minutes. Both need `hops` of 2 or more, or `passWithOneHop`.
+   * Proxy passing: hides who wrote a message by handing it to another peer first. With `true`, this node and each peer
+   * that is handed the message toss a coin to decide whether to hand it on or to publish it. `'stem'` hides more, like
+   * the stem phase of Dandelion++: your own messages always go through another peer, the same one for about ten
+   * minutes. Both need `hops` of 2 or more, or `passWithOneHop`.
    * @defaultValue `false` (Urbit's example)
    */
   readonly pass: boolean | 'stem';
@@ -56,7 +57,11 @@ export { MAX_HOPS };
 
 const WHOS: readonly unknown[] = ['anybody', 'pals', 'targets', 'mutuals'];
 
-/** Checks `maxHops`, which is 15 if not given. @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Validates the option `maxHops` of `withGossip`, the highest hop limit that users of the app may choose. It is 15 if
+ * not given.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
   expect(isInteger(maxHops, 1, MAX_HOPS), 'maxHops', `to be an integer from 1 to ${MAX_HOPS}`, maxHops);
   return maxHops as number;
@@ -123,7 +128,8 @@ function expectRoomToPass(
 }
 
 /**
- * Rejects `pass` for an object with `by`, whose methods need the author.
+ * Rejects proxy passing for an object with the option `by`. That option gives each method the author of the call, whom
+ * proxy passing would hide.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function expectNoPass({ pass = false }: Partial<GossipConfig>): void {

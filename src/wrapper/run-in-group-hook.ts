@@ -27,7 +27,8 @@ export interface Wrapped {
 }
 
 /**
- * For each app that runs in a group, the factory of the run that replaces the default `GossipRun`. The map's key is
- * `bowl.run`, the token of the agent's incarnation, which other wrappers leave unchanged.
+ * For each app that runs in a group, a factory for the handlers that replace those of gossip among friends
+ * (`GossipRun`). The map's key is `bowl.run`, a token that lasts until the agent stops or restarts, and that other
+ * wrappers leave unchanged.
  */
 export const audiences: WeakMap<object, (wrapped: Wrapped) => WrappedRun> = new WeakMap();

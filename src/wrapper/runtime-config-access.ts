@@ -31,8 +31,8 @@ export function readConfig(bowl: Bowl): GossipConfig {
 }
 
 /**
- * For each incarnation of an agent, the function that reads its config. The map's key is the token `bowl.run`, because
- * wrappers copy the bowl but leave its `run` alone.
+ * For each running agent, the function that reads its gossip config. The map's key is `bowl.run`, a token that lasts
+ * until the agent stops or restarts. The bowl itself cannot be the key, because wrappers copy it.
  */
 const readers = new WeakMap<object, () => GossipConfig>();
 

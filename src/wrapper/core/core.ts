@@ -48,7 +48,10 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
    * signals a change. If absent, no peer is blocked or labelled.
    */
   readonly trust?: Trust | undefined;
-  /** The rumors from disk that were set aside (quarantined) because their kind or mark is unknown, in any order. */
+  /**
+   * The rumors from disk that were set aside (quarantined) because this version of the app does not know their mark or
+   * their format version. They may be in any order.
+   */
   readonly quarantined: readonly QuarantineEntry[];
   /** The rumors from disk that are held for proxy passing, in any order. */
   readonly held: readonly RestoredRumor<Body>[];
@@ -113,7 +116,10 @@ export class GossipCore<Body> {
     return this.#passing.routeOf(id);
   }
 
-  /** Decides how long a received rumor waits before it is forwarded, and the fewest hops that it has left here. */
+  /**
+   * Decides how long a received rumor waits before it is forwarded, and whether it is forwarded even if it arrived
+   * without hops left.
+   */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     return this.#rumors.relaying(id, verdict);
   }
@@ -240,7 +246,10 @@ export class GossipCore<Body> {
     return configInEffect(this.#persisted, maxHops, given, hopsToPass);
   }
 
-  /** Puts the config into effect in the host, and reports it to the app. */
+  /**
+   * Passes the settings for forwarding that follow from the gossip config to the exchange, and reports the config to
+   * the app.
+   */
   #useConfig(): void {
     const { config, given, maxHops } = this.#context;
     const isSilent = config.hops === 0;

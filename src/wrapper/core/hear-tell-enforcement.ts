@@ -8,7 +8,7 @@ import type { Context } from './context.ts';
 
 /** The reason for refusing or ending a subscription that the policy does not allow (Urbit's word). */
 export const FORBIDDEN = 'gossip-forbidden';
-/** The delay before subscribing again after a kick, in ms (Urbit). */
+/** The delay before subscribing again to a peer that ended this node's subscription, in ms (Urbit's value). */
 const KICKED_RETRY_MS = 15_000;
 
 export class HearTellEnforcement<Body> {
@@ -16,8 +16,8 @@ export class HearTellEnforcement<Body> {
   /** Known peers whose subscription the policy refused or ended. */
   readonly #refused: Set<PeerId> = new Set();
   /**
-   * For each peer, when this node last resubscribed at once after a kick, which rate-limits such retries. The map has
-   * only peers that `hear` allows.
+   * For each peer, when this node last resubscribed at once after the peer had ended its subscription. This time
+   * rate-limits such retries. The map has only peers that `hear` allows.
    */
   readonly #askedAgainMs: Map<PeerId, number> = new Map();
 
@@ -37,8 +37,8 @@ export class HearTellEnforcement<Body> {
       return this.#context.emit({ type: 'Refuse', reason: FORBIDDEN });
     }
     subscribers.set(peer, (subscribers.get(peer) ?? 0) + 1);
-    // A peer whose agent stops kicks its subscribers. Its new watch shows that the agent runs again, so resubscribe
-    // without waiting for the retry timer.
+    // When a peer's agent stops, it ends this node's subscription to it. That peer now subscribes here, which shows
+    // that its agent runs again, so resubscribe without waiting for the retry timer.
     if (!hearing.retry(peer)) return;
     this.#context.emit({ type: 'CancelTimer', timer: { of: 'hear', peer } });
     this.#context.emit({ type: 'Watch', peer });
@@ -60,8 +60,9 @@ export class HearTellEnforcement<Body> {
     const { outgoing: hearing, nowMs } = this.#context;
     if (!hearing.kicked(peer)) return;
     this.#context.notice({ name: 'kicked', peer, reason });
-    // Unlike Urbit, subscribe again at once: a refused watch stays open, so the peer can accept it as soon as its
-    // policy allows. This is rate-limited, or a peer that accepts and kicks could cause a busy loop.
+    // If the peer's `tell` policy ended this node's subscription, subscribe again at once, unlike Urbit. A refused
+    // watch stays open, so the peer can accept it as soon as its policy allows. The retry is rate-limited, or a peer
+    // that keeps accepting and ending subscriptions could cause a busy loop.
     const isFirst = Math.abs(nowMs - (this.#askedAgainMs.get(peer) ?? -Infinity)) >= KICKED_RETRY_MS;
     if (reason !== FORBIDDEN || !isFirst)
       return this.#context.emit({ type: 'SetTimer', timer: { of: 'hear', peer }, delayMs: KICKED_RETRY_MS });
@@ -69,7 +70,7 @@ export class HearTellEnforcement<Body> {
     this.retry(peer);
   }
 
-  /** Subscribes again once the delay after a kick is over. */
+  /** Subscribes again to a peer that ended this node's subscription, once the retry delay is over. */
   retry(peer: PeerId): void {
     if (this.#context.outgoing.retry(peer)) this.#context.emit({ type: 'Watch', peer });
   }

@@ -8,7 +8,10 @@ export interface HeldRumor<Body> {
   readonly id: RumorId;
   readonly body: Body;
   readonly bytes: number;
-  /** The end of the embargo, when this node publishes the rumor itself, in ms since 1970. */
+  /**
+   * The time at which this node stops waiting for a proxy to publish the rumor, and publishes the rumor itself (the end
+   * of the embargo), in ms since 1970.
+   */
   deadlineMs: number;
   /** The hops that the rumor will have left at its receivers. */
   hops: number;
@@ -25,11 +28,14 @@ export interface HeldRumor<Body> {
   delivered: boolean;
   /** True during the random delay before the rumor is passed on or published. */
   leaving: boolean;
-  /** The result of the coin toss: if true, the rumor goes to a proxy after its delay, provided that there is one. */
+  /**
+   * The result of the random choice between passing the rumor on and publishing it. If true, the rumor goes to a proxy
+   * after its delay, provided that there is one.
+   */
   isToPass: boolean;
 }
 
-/** The route of a held rumor, for `app.explain`. */
+/** Where a rumor that this node holds for proxy passing came from and went to, for `app.explain`. */
 export interface HeldRoute {
   /** The hops that the rumor has left at this node. */
   readonly hops: number;
@@ -73,7 +79,10 @@ export class HeldRumors<Body> {
     return this.#rumors.size + Math.sign(bytes) <= maxHeld && this.#bytes + bytes <= maxHeldBytes;
   }
 
-  /** Whether the peer may pass one more rumor. All peers together may fill the capacity, and each an eighth of it. */
+  /**
+   * Whether this node has room to hold one more rumor as a proxy for the peer. The rumors of all peers together may
+   * fill `maxHeld` and `maxHeldBytes`, and those of one peer an eighth of each.
+   */
   admits(from: PeerId, bytes: number): boolean {
     let [count, held] = [1, bytes];
     for (const rumor of this.#rumors.values()) {

@@ -20,7 +20,7 @@ export type NeighborChange = 'up' | 'down';
  */
 export type RequestedOverlayRole = 'member' | 'leaf';
 
-/** Timers, by their task. */
+/** Identifies a timer of the gossip core by the task to do when it fires. */
 export type Timer =
   /** `hear`, `pals` and `overlay` retry the watch of a peer, a list of pals or the overlay. */
   | { readonly of: 'hear'; readonly peer: PeerId }
@@ -34,7 +34,10 @@ export type Timer =
 /** The result of checking a rumor against its schema. */
 export type Verdict =
   | { readonly type: 'valid' }
-  /** This code has no schema for the rumor's mark, or does not know its kind. The rumor is quarantined. */
+  /**
+   * This version of the app has no schema for the rumor's mark, or does not know the rumor's format version (`kind`).
+   * The rumor is set aside on disk for a later version (quarantined).
+   */
   | { readonly type: 'unknown'; readonly what: 'kind' | 'mark' }
   | { readonly type: 'invalid'; readonly reason: string; readonly error?: Error };
 
@@ -97,18 +100,24 @@ export type Input<Body> =
   | { readonly type: 'HeldDelivered'; readonly id: RumorId }
   /** The proxy accepted or refused the rumor. */
   | { readonly type: 'PassAnswered'; readonly id: RumorId; readonly peer: PeerId; readonly refused: boolean }
-  /** The agent has received a rumor that was set aside until its kind and mark were known, so it can be deleted. */
+  /**
+   * The agent has now received a rumor that had been set aside because its mark or format version was unknown. The
+   * saved copy can be deleted.
+   */
   | { readonly type: 'QuarantineRead'; readonly id: RumorId }
   | { readonly type: 'WatchRefused'; readonly peer: PeerId; readonly reason: string }
   /** The peer ended this node's subscription. A lost link is not a kick: the host subscribes again by itself. */
   | { readonly type: 'Kicked'; readonly peer: PeerId; readonly reason: string }
-  /** A timer fired. For an embargo timer, `tellers` are the peers that sent or offered the held rumor meanwhile. */
+  /**
+   * A timer fired. If it ends the wait for a proxy to publish a rumor, `tellers` are the peers that sent or announced
+   * that rumor meanwhile.
+   */
   | { readonly type: 'TimerFired'; readonly timer: Timer; readonly tellers?: readonly PeerId[] };
 
 /** An action that the caller of the gossip core must perform. */
 export type GossipEffect<Body> =
   | { readonly type: 'WatchPals'; readonly list: PalsList }
-  /** Joins the overlay, replacing any previous role. */
+  /** Joins the topic's HyParView overlay as a full member or as a leaf, replacing any previous role. */
   | { readonly type: 'WatchOverlay'; readonly role: RequestedOverlayRole }
   | { readonly type: 'LeaveOverlay' }
   | { readonly type: 'Watch'; readonly peer: PeerId }
@@ -141,8 +150,9 @@ export type GossipEffect<Body> =
       readonly isPublic: boolean;
     }
   /**
-   * Sends a rumor to all subscribers. `from` is the peer that passed it here, or this node. `had`: the agent already
-   * has it; otherwise `RumorHeard` follows. `isHidden`: it must be indistinguishable from a forwarded rumor.
+   * Sends a rumor to all subscribers. `from` is the peer that passed it to this node as a proxy, or this node itself.
+   * `had`: the local agent already has the rumor; otherwise it comes back to the core as the input `RumorHeard`.
+   * `isHidden`: peers must not be able to tell it from a forwarded rumor.
    */
   | {
       readonly type: 'Publish';
@@ -169,7 +179,10 @@ export type GossipEffect<Body> =
   | { readonly type: 'Answer'; readonly id: RumorId; readonly hops: number; readonly body: Body }
   /** Delivers a rumor to the inner agent, as an event of its own. */
   | { readonly type: 'Deliver'; readonly id: RumorId; readonly from: PeerId; readonly body: Body }
-  /** Saves a rumor of an unknown kind or mark, for a later version of the app. `order` increases with each entry. */
+  /**
+   * Saves a rumor whose mark or format version is unknown, for a later version of the app. `order` is a sequence number
+   * among the rumors saved in this way.
+   */
   | {
       readonly type: 'SaveQuarantined';
       readonly id: RumorId;

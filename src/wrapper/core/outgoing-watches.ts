@@ -20,7 +20,8 @@ export class OutgoingWatches {
 
   /**
    * Notes whether `hear` allows the peer, so that this node should subscribe to it.
-   * @returns the action to take, if any. `rest` cancels the retry timer
+   * @returns the action to take, if any: `watch` to subscribe, `leave` to unsubscribe, or `rest` to cancel the timer
+   *   that would resubscribe
    */
   review(peer: PeerId, wanted: boolean): 'watch' | 'leave' | 'rest' | undefined {
     const state = this.#states.get(peer);
@@ -43,7 +44,10 @@ export class OutgoingWatches {
     return watched;
   }
 
-  /** @returns whether to subscribe again: not if `hear` no longer allows the peer, or was subscribed to meanwhile */
+  /**
+   * Notes an attempt to resubscribe to a peer that had ended this node's subscription.
+   * @returns whether to go ahead: false if `hear` no longer allows the peer, or if this node has already resubscribed
+   */
   retry(peer: PeerId): boolean {
     const waits = this.#states.get(peer) === 'kicked';
     if (waits) this.#states.set(peer, 'watching');

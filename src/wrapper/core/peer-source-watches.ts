@@ -13,7 +13,10 @@ const LOCAL_RETRY_MS = 60_000;
 export class PeerSourceWatches<Body> {
   readonly #context: Context<Body>;
   readonly #audience: HearTellEnforcement<Body>;
-  /** The lists of pals whose watch was refused, and whose retry timer is running. */
+  /**
+   * The lists of the pals agent (`targets`, `leeches`) to which it refused a subscription, and whose retry timer is
+   * running.
+   */
   readonly #palsRetries: Set<PalsList> = new Set();
   /** The watch of the overlay was refused, and its retry timer is running. */
   #overlayRetry = false;
@@ -49,8 +52,8 @@ export class PeerSourceWatches<Body> {
   }
 
   /**
-   * Joins the topic's overlay in the role (`member` or `leaf`) that `hear` and `tell` imply, if any. Neighbours from a
-   * previous role are forgotten.
+   * Joins the topic's overlay: as a `member` if both `hear` and `tell` are `anybody`, as a `leaf` if only one is, and
+   * otherwise not at all. Neighbours from an earlier join are forgotten.
    */
   joinOverlay(): void {
     this.#forgetNeighbors();
@@ -60,7 +63,7 @@ export class PeerSourceWatches<Body> {
   }
 
   /**
-   * Joins or leaves the overlay if a change of `hear` or `tell` implies another role in it.
+   * Joins, rejoins or leaves the topic's overlay after `hear` or `tell` changed to or from `anybody`.
    * @param before the previous config
    */
   changed(before: GossipConfig): void {
@@ -71,8 +74,8 @@ export class PeerSourceWatches<Body> {
     this.joinOverlay();
   }
 
-  // Timers outlive the process, so a retry timer from before a restart may fire. The two methods below ignore such a
-  // timer.
+  // Timers outlive the process, so a retry timer from before a restart may fire. `retryPals` and `retryOverlay` ignore
+  // such a timer.
 
   retryPals(list: PalsList): void {
     if (this.#palsRetries.delete(list)) this.#context.emit({ type: 'WatchPals', list });
@@ -95,7 +98,10 @@ export class PeerSourceWatches<Body> {
   }
 }
 
-/** The role in the topic's overlay that `hear` and `tell` imply; `undefined` if the node stays out of the overlay. */
+/**
+ * This node's role in the topic's overlay: `member` if both `hear` and `tell` are `anybody`, `leaf` if only one is, and
+ * `undefined` if neither is, so that the node stays out.
+ */
 function overlayRole({ hear, tell }: GossipConfig): RequestedOverlayRole | undefined {
   if (hear !== 'anybody' && tell !== 'anybody') return undefined;
   return hear === tell ? 'member' : 'leaf';

@@ -2,9 +2,10 @@
  * Proxy passing, which hides a rumor's author: holds rumors, sends them through proxies, and guarantees that they are
  * published. See test/rules.md#passing.
  *
- * A node holds a rumor until it knows that others have it. A proxy's acknowledgement proves nothing, and a copy from
- * the proxy proves little if it has few hops left. When the embargo timer ends, every node that still holds the rumor
- * publishes it, so no rumor is lost. Until then the node behaves as if it had never seen the rumor. Sans-I/O.
+ * A node holds a rumor until it knows that the rumor was published. A proxy's acknowledgement does not prove that. Nor
+ * does a copy from the proxy with few hops left, which perhaps no other node received. Each holder therefore sets a
+ * random timeout, the embargo. If it still holds the rumor when the embargo ends, it publishes the rumor itself, so no
+ * rumor is lost. Until then the node behaves as if it had never seen the rumor. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Context } from './context.ts';
@@ -19,7 +20,10 @@ export type RestoredRumor<Body> = Pick<
   'id' | 'body' | 'bytes' | 'deadlineMs' | 'hops' | 'successor' | 'delivered'
 >;
 
-/** A rumor to pass. `from` is this node's id for its own rumors. */
+/**
+ * A rumor that enters proxy passing at this node. `from` is the peer that passed it here, or this node's id for its own
+ * rumors.
+ */
 export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'>;
 
 export class ProxyPassing<Body> {
@@ -87,9 +91,9 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Holds a rumor. After a random delay it goes to a proxy, or to all subscribers. A rumor that is already held came
-   * back in a loop, and takes another route.
-   * @param isBeingDelivered the agent is about to receive the rumor, and {@link delivered} follows
+   * Starts holding a rumor for proxy passing. After a random delay it goes to a proxy, or to all subscribers. A rumor
+   * that is already held came back in a loop, and takes another route.
+   * @param isBeingDelivered the agent is about to receive the rumor, and the caller will then call {@link delivered}
    * @returns whether the rumor goes to a proxy first
    */
   take(given: Passed<Body>, isBeingDelivered = false): boolean {
@@ -132,7 +136,7 @@ export class ProxyPassing<Body> {
     this.#arrived(rumor);
   }
 
-  /** Saves that the agent has received a held rumor. */
+  /** Records on disk that the local agent has received a rumor which this node holds for proxy passing. */
   delivered(id: RumorId): void {
     const rumor = this.#held.get(id);
     if (rumor !== undefined) this.#save(rumor);
@@ -151,7 +155,10 @@ export class ProxyPassing<Body> {
     this.#leaveLater(rumor);
   }
 
-  /** Passes or publishes a rumor whose random delay is over. Does nothing if the rumor was not waiting. */
+  /**
+   * Sends a rumor to a proxy, or publishes it, now that the random delay which hides its author is over. Does nothing
+   * if the rumor was not waiting.
+   */
   due(id: RumorId): void {
     const rumor = this.#held.get(id);
     if (rumor?.leaving !== true) return;
@@ -159,8 +166,8 @@ export class ProxyPassing<Body> {
     const { config, subscribers } = this.#context;
     const proxy = config.pass === false ? undefined : this.proxies.next(rumor);
     if (proxy === undefined) {
-      // Published without subscribers, as right after a start, the rumor would be lost. So it is held until the embargo
-      // ends.
+      // Without subscribers, as right after a start, publishing would lose the rumor. In that case this node keeps
+      // holding it, and publishes it when the timeout for proxy passing (the embargo) ends.
       if (subscribers.size > 0) this.#release(rumor);
       return;
     }
@@ -171,14 +178,15 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Publishes a held rumor whose embargo timer has ended, unless a peer other than its proxy has sent it meanwhile.
-   * @param tellers the peers that sent or offered the rumor meanwhile
+   * Handles the end of the wait for a proxy to publish a rumor (the embargo). This node then publishes the rumor
+   * itself, unless a peer other than the proxy has sent it meanwhile.
+   * @param tellers the peers that sent or announced the rumor meanwhile
    */
   embargoEnded(id: RumorId, tellers: readonly PeerId[]): void {
     const rumor = this.#held.get(id);
     if (rumor === undefined) return;
-    // A timer can fire early, by a little or because the clock was set back. In the second case, publish anyway: no
-    // rumor may be held for ever.
+    // If the timer fired a little early, set it again. If the deadline is further away than any timeout can be, the
+    // clock was set back: then publish now, since no rumor may be held for ever.
     const leftMs = rumor.deadlineMs - this.#context.nowMs;
     if (leftMs > 0 && leftMs <= EMBARGO_MAX_MS) return this.#setEmbargo(id, rumor.deadlineMs);
     if (tellers.some((peer) => peer !== rumor.successor)) return this.#arrived(rumor);
@@ -186,14 +194,18 @@ export class ProxyPassing<Body> {
     this.#release(rumor);
   }
 
-  /** Stops holding a rumor that other peers have, and resets the failure count of its proxy. */
+  /**
+   * Stops holding a rumor that is now known to have been published, and resets the failure count of the proxy to which
+   * it was passed.
+   */
   #arrived({ id, successor }: HeldRumor<Body>): void {
     if (successor !== undefined) this.proxies.succeeded(successor);
     this.#drop(id);
   }
 
   #again(rumor: HeldRumor<Body>, { from, hops }: Passed<Body>): void {
-    // The local agent published a rumor that is already being passed.
+    // The local agent published a rumor that this node already holds for proxy passing. The rumor stays on its route,
+    // and must not be delivered to the agent that wrote it.
     if (from === this.#context.our) {
       rumor.delivered = true;
       return;
@@ -201,7 +213,8 @@ export class ProxyPassing<Body> {
     rumor.from = from;
     rumor.hops = Math.max(rumor.hops, hops);
     rumor.tried.add(from);
-    // Save as for a new rumor, so that the timing of the reply does not reveal that this node held the rumor.
+    // Write the rumor to disk as if it were new. Otherwise the acknowledgement to the sender would come sooner, and
+    // reveal that this node already held the rumor.
     this.#save(rumor);
     this.#leaveLater(rumor);
   }
@@ -236,8 +249,9 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Saves a held rumor without revealing its author. So under `stem`, `delivered` is never saved, and after a restart
-   * the agent receives its own rumor.
+   * Saves a rumor that is held for proxy passing, in a form that does not reveal its author. With `pass: 'stem'`, the
+   * flag that the local agent already has the rumor would reveal that, so it is saved as false. The price is that after
+   * a restart the agent receives its own rumor.
    */
   #save({ id, hops, successor, deadlineMs, delivered, body }: HeldRumor<Body>): void {
     this.#context.emit({
@@ -254,7 +268,8 @@ export class ProxyPassing<Body> {
   #leaveLater(rumor: HeldRumor<Body>): void {
     if (rumor.leaving) return;
     rumor.leaving = true;
-    // Decide now whether the rumor goes to a proxy, so that the report of the publication can say so.
+    // Decide now whether the rumor will go to a proxy, although it leaves only after a delay, because the app is told
+    // at once whether its message goes through a proxy.
     rumor.isToPass = this.proxies.toss();
     this.#context.emit({
       type: 'SetTimer',

@@ -1,5 +1,6 @@
 /**
- * Chooses proxies for rumors, and avoids those that failed: by Urbit's coin toss, or along a stem as in Dandelion++
+ * Chooses proxies for rumors, and avoids those that failed. With `pass: true`, a rumor goes to a random proxy half of
+ * the time, as in Urbit. With `pass: 'stem'`, it follows a route that is fixed for some minutes, as in Dandelion++
  * (Fanti et al., 2018). See test/rules.md#publishing-and-passing and test/rules.md#stem. No peer ever learns about
  * another's failures. Sans-I/O.
  */
@@ -12,8 +13,8 @@ import type { HeldRumor } from './held-rumors.ts';
 /** How long a peer that refused to be a proxy is not asked again, in ms (our choice). */
 export const MISS_MS: number = 30 * 60_000;
 /**
- * A proxy is not used for 24 hours once three rumors in a row that were passed to it were not seen published before
- * their embargo timer ended (our choice).
+ * A proxy is not used for 24 hours once it has failed three times in a row (our choice). It fails if this node passes
+ * it a rumor, and does not see that rumor published in time.
  */
 export const MAX_FAILURES = 3;
 export const BLOCKED_MS: number = 24 * 60 * 60_000;
@@ -24,8 +25,8 @@ export const BLOCKED_MS: number = 24 * 60 * 60_000;
 export const EPOCH_MIN_MS = 600_000;
 export const EPOCH_SPREAD_MS = 60_000;
 /**
- * In each epoch, one node in five publishes the rumors passed to it, and the other four pass them on. That gives the
- * probability of 0.8 in test/rules.md#stem.
+ * With `pass: 'stem'`, each node draws its role anew about every ten minutes: one node in five publishes the rumors
+ * passed to it, and the other four pass them on. That gives the probability of 0.8 in test/rules.md#stem.
  */
 export const DIFFUSERS_ONE_IN = 5;
 /**
@@ -58,7 +59,10 @@ export class ProxySelector<Body> {
     this.#random = context.random;
   }
 
-  /** Whether a rumor goes through a proxy: Urbit's coin toss, also for own rumors. Under `stem` it always does. */
+  /**
+   * Decides whether a rumor goes to a proxy instead of being published. With `pass: 'stem'` it always does. Otherwise
+   * the chance is one half, as in Urbit, even for this node's own rumors.
+   */
   toss(): boolean {
     const { config, random } = this.#context;
     return config.pass === 'stem' || random.below(2) === 1;
@@ -83,7 +87,7 @@ export class ProxySelector<Body> {
     this.#misses.delete(peer);
   }
 
-  /** Counts a failure of a proxy: a rumor that was passed to it was not seen published before the embargo ended. */
+  /** Counts a failure of a proxy: this node passed it a rumor, and did not see that rumor published in time. */
   failed(peer: PeerId): void {
     const { nowMs } = this.#context;
     const last = this.#failures.get(peer);
@@ -110,8 +114,9 @@ export class ProxySelector<Body> {
     if (stands && !tried.has(fixed)) return fixed;
     const chosen = this.#palsFirst(candidates.filter((peer) => !tried.has(peer)));
     const room = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
-    // If the epoch's proxy was skipped only because this rumor has already visited it, the substitute serves this rumor
-    // alone, and the epoch's route stays.
+    // Remember the chosen proxy as the fixed route for this sender's rumors, unless the sender has a usable route
+    // already. That route was then skipped only because this rumor has visited its proxy before, so the substitute
+    // serves this one rumor.
     if (!stands && chosen !== undefined && room) epoch.successors.set(from, chosen);
     return chosen;
   }
@@ -129,7 +134,7 @@ export class ProxySelector<Body> {
 
   /**
    * The possible proxies: current subscribers that `tell` allows, so they run the agent and are online. With an offline
-   * proxy this node would be alone with the rumor, and would publish it itself when the embargo ends.
+   * proxy this node would be alone with the rumor, and would have to publish it itself after a timeout.
    */
   #candidates(): readonly PeerId[] {
     const { peers: circle, subscribers, nowMs } = this.#context;
@@ -163,7 +168,10 @@ function remember<Value>(map: Map<PeerId, Value>, peer: PeerId, value: Value): v
   keepNewest(map, MAX_REMEMBERED);
 }
 
-/** Whether a penalty of `lengthMs` has expired. It also expires if the clock was set back to before its start. */
+/**
+ * Whether the period of `lengthMs` for which a peer is not used as a proxy is over. It also counts as over if the clock
+ * was set back to before its start.
+ */
 function isOver(untilMs: number, nowMs: number, lengthMs: number): boolean {
   return nowMs >= untilMs || nowMs < untilMs - lengthMs;
 }

@@ -1,12 +1,13 @@
 /**
- * The bounded FIFO index of quarantined rumors, whose kind or mark this code does not know. It has only their ids and
- * sizes; the rumors are among the agent's saved values. Sans-I/O.
+ * The bounded FIFO index of the quarantine: the rumors that are set aside for a later version of the app, because this
+ * version does not know their mark or their format version. The index has only their ids and sizes; the rumors are
+ * among the agent's saved values. Sans-I/O.
  */
 import type { RumorId } from '../../base/ids.ts';
 
 export interface QuarantineEntry {
   readonly id: RumorId;
-  /** The entry's sequence number, which orders eviction. */
+  /** The rumor's sequence number in the quarantine. The lowest is evicted first. */
   readonly order: number;
   readonly bytes: number;
 }
@@ -23,7 +24,7 @@ export class Quarantine {
   #bytes = 0;
   #nextOrder = 0;
 
-  /** @param entries the quarantined rumors from previous runs, in any order */
+  /** @param entries the unreadable rumors that were set aside before the agent last started, in any order */
   constructor(limits: QuarantineLimits, entries: readonly QuarantineEntry[]) {
     this.#limits = limits;
     for (const { id, order, bytes } of [...entries].sort((a, b) => a.order - b.order)) {
@@ -37,8 +38,9 @@ export class Quarantine {
   }
 
   /**
-   * Adds a rumor, and evicts the oldest to make room.
-   * @returns the evicted rumors, and the new entry's `order`: `undefined` if it is larger than the whole quarantine
+   * Sets an unreadable rumor aside, and evicts the oldest such rumors to make room.
+   * @returns the ids of the evicted rumors, and the new rumor's sequence number (`order`), which is `undefined` if the
+   *   rumor alone exceeds `maxQuarantinedBytes`
    */
   add(id: RumorId, bytes: number): { readonly order: number | undefined; readonly dropped: readonly RumorId[] } {
     const { maxQuarantined, maxQuarantinedBytes } = this.#limits;

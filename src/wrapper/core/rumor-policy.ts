@@ -1,6 +1,7 @@
 /**
- * Decides whether to publish, forward, deliver, pass or quarantine a rumor. The exchange tracks which peers have it.
- * Rules: `test/rules.md#w6`, `#w10`, `#w12` and `#w18` to `#w21`. Sans-I/O.
+ * Decides whether to publish, forward or deliver a rumor, to pass it to a proxy, or to set it aside as unreadable
+ * (quarantine). The exchange tracks which peers have it. Rules: `test/rules.md#w6`, `#w10`, `#w12` and `#w18` to
+ * `#w21`. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../config.ts';
@@ -16,7 +17,10 @@ export const REJECTED = 'gossip-rejected';
 
 type In<Body, T extends Input<Body>['type']> = Extract<Input<Body>, { type: T }>;
 
-/** How long a received rumor waits before it is forwarded, and the fewest hops that it has left at this node. */
+/**
+ * How to forward a received rumor. `delayMs` is the wait before it is forwarded. `leastReach` is a lower bound on its
+ * remaining hops: with 1, it is forwarded even if it arrived without hops left.
+ */
 export interface Relaying {
   readonly delayMs: number;
   readonly leastReach: number;
@@ -45,17 +49,18 @@ export class RumorPolicy<Body> {
   relaying(id: RumorId, verdict: Verdict): Relaying {
     const { config, random } = this.#context;
     if (!isRelayed(verdict)) return NEVER;
-    // If this node holds the rumor for proxy passing, forward it even without hops left, since the subscribers may not
-    // get it from any other node.
+    // If this node holds the same rumor for proxy passing, forward the received copy even without hops left. The copy
+    // may end the holding, and this node's subscribers may not get the rumor from any other node.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
-    // Delay by at least 1 ms. The exchange announces a delayed rumor with an Offer, as it does this node's own rumors
-    // under `pass`, but would push an undelayed one in full.
+    // Delay by at least 1 ms, so that peers cannot tell a forwarded rumor from this node's own. The exchange first
+    // announces a delayed rumor by its id, as it does this node's own rumors under `pass`, but would push an undelayed
+    // one in full.
     return { delayMs: Math.max(1, leaveMs(random)), leastReach };
   }
 
   /**
-   * Publishes or passes a rumor of the local agent.
+   * Publishes a rumor of the local agent, or starts proxy passing for it.
    * @param refused the pals that `tell` keeps out
    */
   published({ id, body, bytes, hops: most = MAX_HOPS }: In<Body, 'Published'>, refused: readonly PeerId[]): void {
@@ -63,8 +68,8 @@ export class RumorPolicy<Body> {
     // With 0 hops, send nothing. Urbit's /lib/gossip decrements the hops before it checks for 0, and crashes.
     if (config.hops === 0 || most === 0)
       return this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    // Under `stem`, all rumors start with the hops given in code, so that a user's own setting does not identify the
-    // author: test/rules.md#same-start.
+    // With `pass: 'stem'`, all rumors start with the hops given in code, so that a user's own setting does not identify
+    // the author: test/rules.md#same-start.
     const hops = Math.min(most, config.pass === 'stem' ? given.hops : config.hops) - 1;
     if (config.pass === false)
       this.#context.emit({ type: 'Publish', id, hops, body, from: our, had: true, isHidden: false });
@@ -93,7 +98,8 @@ export class RumorPolicy<Body> {
    */
   poked({ id, from, hops: onWire, seen, verdict, bytes, body }: In<Body, 'RumorPoked'>): void {
     const { config, maxHops } = this.#context;
-    // Check the quota before looking the rumor up, so that a refusal does not reveal whether it is known.
+    // Check whether this node has room to hold the sender's rumor before looking at whether it has seen the rumor, so
+    // that a refusal does not reveal that it has.
     const hasRoom = config.pass === false || this.#passing.admits(from, bytes);
     if (!this.#context.mayHear(from) || config.hops === 0 || !hasRoom)
       return this.#context.emit({ type: 'Refuse', reason: REJECTED });
@@ -136,8 +142,8 @@ export class RumorPolicy<Body> {
 }
 
 /**
- * Whether a rumor is forwarded. One of an unknown mark is, without a schema check. One of an unknown kind is not,
- * because a newer protocol may have other forwarding rules for that kind.
+ * Whether a rumor is forwarded. A rumor with an unknown mark is forwarded without a schema check. A rumor with an
+ * unknown format version (`kind`) is not, because a newer protocol may have other forwarding rules for it.
  */
 function isRelayed(verdict: Verdict): boolean {
   return verdict.type === 'valid' || (verdict.type === 'unknown' && verdict.what === 'mark');

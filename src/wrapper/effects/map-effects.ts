@@ -14,6 +14,7 @@ import { innerBowl } from './inner-bowl.ts';
 export type Transform = (effects: readonly Effect[], bowl: Bowl) => readonly Effect[];
 
 /**
+ * Transforms a handler's effects, whether the handler returned them directly, in a promise or as an Observable.
  * @param each transforms each emission of an Observable
  * @param whole transforms a value or a promise's result. It may add the wrapper's own effects. For an Observable, these
  *   come before the first emission.

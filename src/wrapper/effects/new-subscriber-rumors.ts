@@ -10,11 +10,11 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
 
-/** An upper bound on the bytes that the exchange adds to each queued answer. */
+/** An upper bound on the bytes that the exchange adds to each rumor that it queues for a new subscriber. */
 const OVERHEAD_BYTES = 32;
 /**
- * The errors that only drop one rumor from a new subscriber's greeting. Any other, such as an unknown mark, is a bug
- * and fails the event.
+ * Errors that drop only one of the rumors which `onWatch` returns for a new subscriber. Any other error, such as an
+ * unknown mark, is a bug and fails the whole event.
  */
 const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DATA'];
 
@@ -23,7 +23,7 @@ export class NewSubscriberRumors {
   readonly #bowl: Bowl;
   #bytes = 0;
   #dropped = 0;
-  /** The error of the earliest answer that was dropped. */
+  /** The error of the first rumor that could not be sent to the new subscriber. */
   #error: HearsayError | undefined;
 
   constructor(to: PeerId, bowl: Bowl) {
@@ -32,10 +32,10 @@ export class NewSubscriberRumors {
   }
 
   /**
-   * Encodes one rumor of a new subscriber's greeting, as an input for the gossip core.
+   * Encodes one of the rumors that `onWatch` returned for a new subscriber, as an input for the gossip core.
    * @param isLastHop send the rumor to this subscriber even if the rumor has no hops left. The subscriber does not
    *   forward it
-   * @returns `undefined` if the answer is dropped
+   * @returns `undefined` if the rumor is dropped, because it is too large or its data are invalid
    */
   add(
     encode: () => { readonly id: RumorId; readonly body: Required<Body> },
@@ -53,7 +53,10 @@ export class NewSubscriberRumors {
     }
   }
 
-  /** The `answer-dropped` event; `undefined` if no answer was dropped. */
+  /**
+   * Builds the event `answer-dropped`, which tells the app that some rumors for the new subscriber could not be sent.
+   * Returns `undefined` if none was dropped.
+   */
   report(): Effect | undefined {
     const error = this.#error;
     if (error === undefined) return undefined;

@@ -32,6 +32,7 @@ export interface StaticSettings {
 }
 
 /**
+ * Validates the wrapped agent's effects, and sorts them into effects for the host and inputs for the gossip core.
  * @param current the config in effect, which the effects may change
  * @param serving the new subscriber, if the effects come from the `onWatch` that greets it
  * @throws HearsayError `HEARSAY_BAD_EFFECT` for a reserved name that the agent may not use, `HEARSAY_BAD_CONFIG`, and
@@ -121,7 +122,10 @@ export function isPublication(effects: Effects, { marks }: StaticSettings): effe
   return isOnlySource && hops === undefined && marks.has(mark!);
 }
 
-/** Encodes a message to publish as an input for the core. The config is the one in effect at publication. */
+/**
+ * Encodes a message that the agent publishes, and returns it as an input for the gossip core. The third argument is the
+ * gossip config in effect at the moment of publication.
+ */
 export function publication(
   effect: FactEffect,
   settings: StaticSettings,
@@ -135,7 +139,11 @@ export function publication(
   return hops === undefined ? { type: 'Published', id, body, bytes } : { type: 'Published', id, body, bytes, hops };
 }
 
-/** @param encodeBehind encodes into a pooled buffer. `undefined` if the message may be held for long */
+/**
+ * Encodes a message of the local agent as a rumor, and computes the rumor's id.
+ * @param encodeBehind an encoder that writes into a pooled buffer. Omit it if the rumor may stay in memory for long,
+ *   which would tie up that buffer
+ */
 function ownBody(
   { mark, data }: FactEffect,
   marks: MarkCodec,

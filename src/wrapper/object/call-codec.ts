@@ -48,7 +48,7 @@ export interface CallMessage {
 
 interface Body {
   readonly count: number;
-  /** Makes two calls with equal count and argument distinct rumors. */
+  /** Gives two calls different rumor ids even if they have the same Lamport timestamp and the same argument. */
   readonly nonce: number;
   readonly data: unknown;
 }
@@ -92,8 +92,8 @@ export class CallCodec implements MarkCodec {
   }
 
   /**
-   * Returns the payload that the agent already encoded with {@link payloadOf}, since its call log stores the same
-   * bytes.
+   * Returns a call's payload without encoding it again. The object's agent has already encoded the call with
+   * {@link payloadOf}, because it stores the same bytes in its call log.
    */
   encode(mark: Mark, message: unknown): Uint8Array {
     const { payload } = (message ?? {}) as Partial<CallMessage>;

@@ -13,7 +13,7 @@ import type { Call, CallPosition } from './call-codec.ts';
 
 const SNAPSHOT = '/object/snapshot';
 
-/** The state of a logged object after all calls that are packed into the call log's segments. */
+/** A checkpoint of a logged object: its state after all calls up to one position in their total order. */
 export interface Snapshot {
   /** The position, in the total order, of the last call that the snapshot covers. */
   readonly last: CallPosition;
@@ -24,17 +24,20 @@ export interface Snapshot {
   /** The encoded state, so that each load decodes a copy of its own. */
   readonly state: Uint8Array;
   /**
-   * A newer state of the object, which shortens the replay at a start. `state` stays beside it, because a call that
-   * arrives out of order needs a rollback to the older state.
+   * A second, newer checkpoint of the object, which shortens the replay at a start. The snapshot's own state is kept as
+   * well, because a call that arrives out of order may need a rollback to that older state.
    */
   readonly tip?: SnapshotTip;
 }
 
-/** The state of a logged object after the calls that its snapshot covers (packed) and some later ones (unpacked). */
+/**
+ * A second, newer checkpoint of a logged object: its state after the calls that its snapshot covers and some later
+ * ones.
+ */
 export interface SnapshotTip extends Omit<Snapshot, 'tip' | 'version'> {
   /**
-   * The ids of the calls after the snapshot that this newer state covers, joined by commas: one string decodes faster
-   * than a hundred.
+   * The ids of the calls that this checkpoint covers beyond those of the snapshot. They are joined by commas, since one
+   * string decodes faster than a hundred.
    */
   readonly ids: string;
 }
@@ -51,12 +54,13 @@ interface SavedSnapshot extends Snapshot {
 export class CallLog {
   readonly #saved: Bowl['saved'];
   /**
-   * The ids of the calls in the first `segments` segments, to detect duplicates. Filled only once a call arrives that
+   * An index for detecting duplicates among the calls that snapshots cover. Those calls are stored in batches
+   * (segments), and `ids` has the ids from the first `segments` batches. It is filled only once a call arrives that
    * sorts before the snapshot.
    */
   readonly #index = { ids: new Set<string>(), segments: 0 };
 
-  /** @param saved the agent's saved values, as a live view for one run */
+  /** @param saved a live view of the agent's saved values, which is valid until the agent stops or restarts */
   constructor(saved: Bowl['saved']) {
     this.#saved = saved;
   }
@@ -75,14 +79,15 @@ export class CallLog {
     return index.ids.has(call.id);
   }
 
-  /** The calls that no snapshot has packed into a segment yet, in their total order. */
+  /** The calls that no snapshot covers yet, in their total order. Each is still a saved value of its own. */
   unpacked(): readonly Call[] {
     return this.besides([])!;
   }
 
   /**
-   * The calls that are not packed into a segment, other than `ids`, in order. Only the returned calls are decoded.
-   * @returns `undefined` unless all of `ids` are unpacked calls
+   * The calls that no snapshot covers yet, except those in `ids`, in their total order. Only the returned calls are
+   * decoded.
+   * @returns `undefined` if a call in `ids` is missing, or a snapshot covers it
    */
   besides(ids: readonly string[]): readonly Call[] | undefined {
     const keys = new Set([...this.#saved.keys()].filter((key) => key.startsWith(CALLS)));
@@ -93,8 +98,8 @@ export class CallLog {
   /** All calls, in order. */
   all(): readonly Call[] {
     const segments = Array.from({ length: this.#snapshot?.segments ?? 0 }, (_, number) => this.#segment(number));
-    // Drop duplicates: after a backup is restored into a directory that was in use, a call can be both in a segment and
-    // a saved value of its own.
+    // Drop duplicates: after a backup is restored into a directory that was in use, a call can be stored twice: in the
+    // batch that a snapshot wrote, and as a saved value of its own.
     const sorted = [...segments.flat(), ...this.unpacked()].sort(byOrder);
     return sorted.filter(({ id }, at) => id !== sorted[at - 1]?.id);
   }
@@ -104,7 +109,8 @@ export class CallLog {
   }
 
   /**
-   * Replaces the snapshot, and packs the calls up to its `last`, which must not sort before the previous `last`.
+   * Replaces the snapshot, and moves the calls that it newly covers into one saved value (a segment). The new
+   * snapshot's last call must not sort before that of the previous snapshot.
    * @returns effects, of which the last saves the snapshot
    */
   pack(snapshot: Snapshot): readonly Effect[] {
@@ -118,7 +124,10 @@ export class CallLog {
     ];
   }
 
-  /** Adds a newer state ({@link SnapshotTip}) to the stored snapshot. Unlike {@link pack}, it decodes no call. */
+  /**
+   * Adds a second, newer checkpoint of the object to the stored snapshot. That is cheaper than taking a new snapshot,
+   * because no call has to be decoded.
+   */
   addTip(tip: SnapshotTip): Effect {
     return save(SNAPSHOT, { ...this.#snapshot, tip });
   }

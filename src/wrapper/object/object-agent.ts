@@ -36,7 +36,10 @@ export function objectAgent(target: CheckedObject): {
     current = new ObjectRun(target, marks, bowl);
     return current.replica.replay(bowl);
   };
-  /** The current run; `undefined` if its start was refused because another app owns the object. */
+  /**
+   * Returns the object's runtime state since the agent last started. It is `undefined` if that start was refused
+   * because another app owns the object.
+   */
   const runOf = ({ run }: Bowl): ObjectRun | undefined => (owners.get(target.object) === run ? current : undefined);
   const agent: Agent = {
     onInit: start,
@@ -82,7 +85,8 @@ class ObjectRun {
   /** Handles a local call. All checks come before the object changes, and a method that throws publishes nothing. */
   call({ mark: method, data }: MarkedData, bowl: Bowl): MaybePromise<readonly Effect[]> {
     const config = readConfig(bowl);
-    // Check `pass` again here: it may have been turned on and saved before the app began to use the option `by`.
+    // Check `pass` again here: it may have been turned on and saved before the app began to use the option `by`, which
+    // needs the author of each call.
     if (this.#target.by) expectNoPass(config);
     const [count, isSigned] = [this.replica.clock + 1, config.pass === false];
     const payload = this.#codec.payloadOf(method, count, data, isSigned, bowl);
@@ -102,7 +106,9 @@ class ObjectRun {
     if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
     const { id, mark: method, by } = sign;
     const { count, payload } = sign.data as CallMessage;
-    // A rumor that this node holds as a proxy is not in the seen-set, and still has all its hops.
+    // The call may go to new subscribers unless the seen-set says that it has no hops left, or it is delivered late
+    // after being set aside as unreadable. A rumor that this node holds as a proxy is not in the seen-set, and still
+    // has all its hops.
     const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
     const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
     if (this.#log.has(call)) return [];
@@ -116,12 +122,12 @@ class ObjectRun {
   }
 
   /**
-   * Greets a new subscriber with every call that has hops left here, whatever its author. So a greeting does not reveal
-   * which unsigned calls this node made.
+   * Returns the logged calls to send to a new subscriber: every call that has hops left at this node, whatever its
+   * author. So the selection does not reveal which unsigned calls this node made.
    *
-   * A signed call is sent even without hops left if the subscriber is another device of this node's user, or of the
-   * call's author. Calls of the user's other devices are offered as their author would offer them. A call that this
-   * device made with `hops: 0` is never offered.
+   * A signed call is sent even without hops left in two cases: if the subscriber is another device of this node's user
+   * or of the call's author, and if another device of this node's user made the call, since that device would send it
+   * too. A call that this device made with `hops: 0` is never sent.
    */
   greeting({ our, src, seen, trust }: Bowl): readonly Effect[] {
     const personOf = (device: PeerId): PeerId => trust?.personOf?.(device) ?? device;
@@ -146,7 +152,10 @@ class ObjectRun {
     return latest === undefined || this.#log.has(latest) ? [] : this.replica.replay(bowl);
   }
 
-  /** Rolls back here rather than in `onFail`, so that the caller who gets the error never sees a half-applied call. */
+  /**
+   * Applies a local call to the object, and rolls the object back if the method throws. The rollback happens here and
+   * not in the agent's `onFail`, so that the caller who gets the error never sees a half-applied call.
+   */
   #applyOwn(call: Call, bowl: Bowl): MaybePromise {
     return attempt(
       () => this.#apply(call),

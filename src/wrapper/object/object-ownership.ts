@@ -1,6 +1,6 @@
 /**
- * The agent incarnation (`bowl.run`) that owns each wrapped object. Ownership is exclusive, because an object in two
- * apps would mix their calls.
+ * Records which running agent owns each wrapped object. The owner is identified by `bowl.run`, a token that lasts until
+ * the agent stops or restarts. Ownership is exclusive, because an object in two apps would mix their calls.
  */
 import type { Bowl } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -8,8 +8,8 @@ import { HearsayError } from '../../base/errors.ts';
 export const owners: WeakMap<object, object> = new WeakMap();
 
 /**
- * Makes the agent's current incarnation (`bowl.run`) the owner of a wrapped object.
- * @throws HearsayError `HEARSAY_ALREADY_RUNNING` if it already has one
+ * Makes an agent the owner of a wrapped object, until the agent stops or restarts.
+ * @throws HearsayError `HEARSAY_ALREADY_RUNNING` if the object already has an owner
  */
 export function claim(object: object, { run, agent }: Bowl): void {
   if (owners.has(object))

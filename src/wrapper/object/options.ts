@@ -10,7 +10,10 @@ import type { InputOf, Schema } from '../../marks/schema-validation.ts';
 type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);
 type AuthorIf<By> = By extends true ? [by: PeerId] : [];
 
-/** For each shared method of `T`, the schema of its one argument. With `By`, a method may also take the author. */
+/**
+ * For each method of `T` whose calls are replicated, the schema of its one argument. `By` is the value of the option
+ * `by`: if it is true, a method may take the call's author as a second argument.
+ */
 export type Methods<T, By extends boolean = false> = {
   readonly [K in keyof T]?: T[K] extends (data: infer Data, ...rest: AuthorIf<By>) => unknown ? SchemaFor<Data> : never;
 };
@@ -24,9 +27,15 @@ export type Calls<M> = {
 export interface SnapshotOptions<State = unknown> {
   /** Returns all shared state of the object, as plain data. */
   save(): State;
-  /** Gives the object the state that `save` returned. `reset` has just run. */
+  /**
+   * Gives the object the state that `save` returned. hearsay calls the option `reset` just before, so the object is in
+   * its initial state.
+   */
   load(state: State): void;
-  /** Change it when a method, a schema or the form of the state changes. The next start then replays all calls. */
+  /**
+   * The version of the app's snapshots. Change it when a method, a schema or the form of the state changes. The next
+   * start then ignores the stored snapshot, and replays all calls.
+   */
   readonly version?: string | number;
 }
 
@@ -38,7 +47,10 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
    * order. Without it, calls are applied as they arrive.
    */
   readonly reset?: () => unknown;
-  /** Keeps starts and replays short. Needs `reset`. */
+  /**
+   * Lets hearsay store snapshots of the object's state, so that a start or a rollback replays only the calls after the
+   * latest snapshot. It needs the option `reset`.
+   */
   readonly snapshot?: SnapshotOptions<State>;
   /**
    * `false` for an object with a database of its own: hearsay stores no calls, replays none, and has none for new
@@ -55,8 +67,8 @@ export interface CheckedObject {
   readonly object: object;
   readonly schemas: ReadonlyMap<string, Schema>;
   /**
-   * The methods as they were when the object was wrapped, because the app may later replace them on the object with the
-   * functions of `app.call`.
+   * The object's original methods, captured when it was wrapped. The app may later overwrite them on the object with
+   * the functions of `app.call`, and applying a call must still run the originals.
    */
   readonly methods: ReadonlyMap<string, (...given: readonly unknown[]) => unknown>;
   readonly reset: (() => unknown) | undefined;

@@ -30,22 +30,25 @@ const SNAPSHOT_AT_START = 100;
  */
 export const TIP_AFTER = 25;
 /**
- * An object state of more bytes is not saved as a {@link SnapshotTip}, since saving it again costs more than the replay
- * that it spares (our choice).
+ * The largest object state that is saved as a second checkpoint between two snapshots. Saving a larger state again
+ * costs more than the replay that it spares (our choice).
  */
 export const MAX_TIP_BYTES: number = 16 * 1024;
 /**
  * The most that one call advances the Lamport clock (our choice: more calls than a call log holds). Without this bound,
- * one call with the highest count would leave no room for subsequent calls.
+ * one call with the highest possible timestamp would leave no room for subsequent calls.
  */
 const MAX_CLOCK_STEP: number = 2 ** 24;
 
-/** Part of a snapshot's version, so that one in another encoding is computed anew. */
+/**
+ * The version of the encoding of snapshots. It is part of each snapshot's version, so that a snapshot in another
+ * encoding is ignored and computed anew.
+ */
 const ENCODING = { encoding: 2 };
 
 /**
- * For each object without `reset`, the ids of the calls applied to it. Like the object, the set outlives a restart of
- * the agent, so no call is applied twice.
+ * For each object that cannot be rolled back, because it lacks the option `reset`: the ids of the calls applied to it.
+ * Like the object, the set outlives a restart of the agent, so no call is applied twice.
  */
 const appliedTo = new WeakMap<object, Set<string>>();
 
@@ -53,19 +56,25 @@ const appliedTo = new WeakMap<object, Set<string>>();
 export interface OrderedCall extends CallPosition {
   readonly method: string;
   readonly by?: PeerId;
-  /** A stable identifier of the call on this device, if its `id` can change. */
+  /**
+   * An identifier of the call that stays the same on this device. It is set for calls in a group, whose `id` contains
+   * the author's id, which can change when two groups merge.
+   */
   readonly key?: string;
 }
 
-/** A log of calls: the agent's own among friends, or that of a group. `CallLog` documents the members. */
+/**
+ * The log from which an object's calls are replayed: the agent's own log if the object gossips among friends, or else
+ * the message log of its group. The class `CallLog` documents the methods.
+ */
 export interface ReplicaLog<Call> {
   readonly snapshot: Snapshot | undefined;
   /** Appends the calls that were applied to the object, and are not in the call log yet. */
   flush?(): void;
   unpacked(): readonly Call[];
   /**
-   * Adds a newer state to the snapshot. A {@link SnapshotTip} is saved only if the call log implements both `addTip`
-   * and `besides`.
+   * Adds a second, newer checkpoint of the object to the stored snapshot. Such a checkpoint is saved only if the call
+   * log implements both `addTip` and `besides`.
    */
   addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
@@ -73,13 +82,16 @@ export interface ReplicaLog<Call> {
   pack(snapshot: Snapshot): readonly Effect[];
 }
 
-/** The starting point of a replay. */
+/** The result of rolling an object back: the state that it has loaded, and the calls to replay from there. */
 interface Rewound<Call> {
   /** The calls to apply, in order. */
   readonly calls: readonly Call[];
-  /** The snapshot or {@link SnapshotTip} that the object has loaded; absent if it has loaded none. */
+  /** The snapshot, or the newer checkpoint beside it, that the object has loaded; absent if it has loaded neither. */
   readonly from?: Pick<Snapshot, 'last' | 'state'>;
-  /** If the object has loaded a {@link SnapshotTip}: the ids of the calls after the snapshot that the tip covers. */
+  /**
+   * Set if the object has loaded a checkpoint that is newer than the snapshot: the ids of the calls between the two,
+   * which need no replay.
+   */
   readonly skipped?: readonly string[];
 }
 
@@ -89,9 +101,12 @@ interface Codec<Call> {
 }
 
 export class ObjectReplica<Call extends OrderedCall> {
-  /** The Lamport clock. A local call gets the next count. */
+  /** The Lamport clock. A local call gets this value plus one as its timestamp. */
   clock: number;
-  /** True while a shared method, `reset` or `load` is on the stack. */
+  /**
+   * True while the app's own code is on the stack: one of the object's replicated methods, or its `reset` or `load`
+   * function.
+   */
   isInside = false;
   readonly #target: CheckedObject;
   readonly #codec: Codec<Call>;
@@ -106,7 +121,10 @@ export class ObjectReplica<Call extends OrderedCall> {
    * always be due, and each call would cause a replay.
    */
   #takesSnapshots: boolean;
-  /** True until the first replay since the agent started has rolled the object back. Only that replay uses a tip. */
+  /**
+   * True until the first replay since the agent started has rolled the object back. Only that replay may begin at the
+   * checkpoint that is newer than the snapshot (the tip).
+   */
   #isStart = true;
   /** A cancellation token. Replacing it ends a replay that still waits for a method's promise. */
   #epoch: object = {};
@@ -150,7 +168,8 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * Brings the object to the state that its call log defines. Without `reset`, it only applies the missing calls.
+   * Brings the object to the state that its call log defines. An object without the option `reset` cannot be rolled
+   * back, so it only gets the calls that it is missing.
    * @returns effects that save a snapshot if one is due, and report failures
    */
   replay(bowl: Bowl): MaybePromise<readonly Effect[]> {
@@ -186,7 +205,7 @@ export class ObjectReplica<Call extends OrderedCall> {
     });
   }
 
-  /** Cancels any replay, because the run is over and another run may own the object. */
+  /** Cancels any replay, because the agent has stopped, and another agent or a restarted one may now own the object. */
   stop(): void {
     this.#epoch = {};
   }
@@ -221,9 +240,9 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * Lets the replay at startup begin at the tip: a checkpoint of the object that was saved after the snapshot. Returns
-   * `undefined` if there is no tip, if a call that the tip lacks sorts before the tip, or if this replay has to take a
-   * new snapshot, whose position lies before the tip.
+   * Lets the replay at startup begin at the tip, a second checkpoint of the object that is newer than the snapshot.
+   * Returns `undefined` if there is no usable tip. A tip is unusable if a call that it lacks sorts before it, or if
+   * this replay has to take a new snapshot, which would lie before the tip.
    */
   #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
     if (!this.#isStart || tip === undefined) return undefined;
@@ -247,13 +266,15 @@ export class ObjectReplica<Call extends OrderedCall> {
       const state = encodeState(this.#target.snapshot!.save());
       const tip: SnapshotTip = { last: { count, id }, clock: this.clock, state, ids };
       if (state.length > MAX_TIP_BYTES) return;
-      // A snapshot taken in this replay is not stored yet, and `effects` already pack its calls.
+      // If this replay took the snapshot, the call log has not stored it yet. Then build the effect that saves the
+      // snapshot again, now with the newer checkpoint (`tip`). `effects` already move the snapshot's calls, so only
+      // that last effect is needed.
       const saved =
         snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
       effects.push(bowl.check([...effects, saved]).at(-1)!);
     } catch {
-      // Ignore the error: the tip only saves time, and the next start replays these calls instead. The next snapshot
-      // meets the error again, and reports it.
+      // Ignore the error: this extra checkpoint only saves time, and the next start replays the calls instead. The next
+      // snapshot meets the error again, and reports it.
     }
   }
 
@@ -264,7 +285,8 @@ export class ObjectReplica<Call extends OrderedCall> {
     const outdated = from === undefined ? this.#log.snapshot : undefined;
     if (outdated === undefined)
       return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
-    // The new snapshot must cover at least the calls of the one it replaces, since those are packed into segments.
+    // The new snapshot must cover at least the calls of the one it replaces, since the call log has already archived
+    // those with the old snapshot.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);
   }

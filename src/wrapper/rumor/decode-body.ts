@@ -16,7 +16,10 @@ export interface ShownData extends MarkedData {
 export interface Body {
   /** The mark and data that the agent receives. Unreadable or invalid data come under the mark `gossip-unknown`. */
   readonly shown: ShownData;
-  /** The encoded rumor. Absent for a readable rumor that came over a link, because the exchange stores its bytes. */
+  /**
+   * The encoded rumor. It is absent if the rumor came over a link and this version of the app can decode it, because
+   * the exchange then stores its bytes.
+   */
   readonly bytes?: Uint8Array;
 }
 

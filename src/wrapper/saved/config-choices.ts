@@ -7,8 +7,8 @@ import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
 import type { Registers } from '../../base/trust-settings-crdt.ts';
 
 /**
- * The config fields that the user chose for one agent, each with a version. The gossip core saves the values, in the
- * same event in which {@link save} saves the versions.
+ * The fields of one agent's gossip config that the user set. Each has a version, by which the latest choice among the
+ * user's devices wins. The gossip core saves the values, in the same event in which {@link save} saves the versions.
  */
 export class ConfigChoices {
   readonly #our: PeerId;
@@ -19,7 +19,10 @@ export class ConfigChoices {
     this.#all = choicesIn((key) => saved.get(key), our);
   }
 
-  /** Records that the user set these config fields on this device, and gives each a new version. */
+  /**
+   * Records that the user set these config fields on this device. Each field gets a higher version, so that it
+   * overrules earlier choices on the user's other devices.
+   */
   choose(change: object, nowMs: number): void {
     for (const [field, value] of Object.entries(change))
       this.#all = { ...this.#all, [field]: [value, nextVersion(this.#all[field]?.[1], this.#our, nowMs)] };

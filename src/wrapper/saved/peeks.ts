@@ -1,6 +1,6 @@
 /**
- * The peek paths at which the node reads the wrapper's state. They are apart from reserved-wires-and-keys.ts, because
- * every browser bundle loads these paths, even one without `withGossip`.
+ * The paths at which the node reads the state of `withGossip` with a peek, a read-only query to an agent. They are
+ * apart from reserved-wires-and-keys.ts, because every browser bundle loads these paths, even one without `withGossip`.
  */
 import type { Path } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';
@@ -8,9 +8,14 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
 import { PrefixedNames } from './prefixed-names.ts';
 
-/** Peeking here reads the config in effect. */
+/** The path at which a read-only query to the agent (a peek) returns the gossip config in effect. */
 export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
-/** Peeking here says why `tell` excludes a peer. */
+/**
+ * The paths, one for each peer, at which a read-only query to the agent (a peek) returns why `tell` excludes that peer.
+ */
 export const REFUSAL_PEEKS: PrefixedNames<PeerId> = new PrefixedNames('/x/~/gossip/refusal/', isPeerId);
-/** Peeking here reads the `HeldRoute` of a rumor that is held for proxy passing. */
+/**
+ * The paths, one for each rumor held for proxy passing, at which a read-only query to the agent (a peek) returns where
+ * that rumor came from and went to.
+ */
 export const HELD_PEEKS: PrefixedNames<RumorId> = new PrefixedNames('/x/~/gossip/held/', isRumorId);

@@ -12,7 +12,10 @@ export class PrefixedNames<Subject extends string> {
     return this.#prefix + subject;
   }
 
-  /** The inverse of {@link of}; `undefined` for a name outside this family. */
+  /**
+   * Extracts the peer id, rumor id or other subject that follows the prefix in a name. Returns `undefined` if the name
+   * lacks the prefix or a valid subject.
+   */
   subjectOf(name: string): Subject | undefined {
     const subject = name.slice(this.#prefix.length);
     return name.startsWith(this.#prefix) && this.#isSubject(subject) ? subject : undefined;

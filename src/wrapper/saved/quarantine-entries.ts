@@ -1,5 +1,6 @@
 /**
- * Reads quarantined rumors, which were set aside because their kind or mark is unknown, from the agent's saved values.
+ * Reads quarantined rumors, which were set aside because their mark or format version is unknown, from the agent's
+ * saved values.
  */
 import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
@@ -11,7 +12,7 @@ import { QUARANTINE_KEYS } from './reserved-wires-and-keys.ts';
 
 export interface SavedRumor {
   readonly id: RumorId;
-  /** The entry's sequence number, which orders eviction and delivery. */
+  /** The rumor's sequence number in the quarantine. The lowest is evicted first, and delivered first. */
   readonly order: number;
   readonly from: PeerId;
   readonly rumor: WireRumor;
