@@ -11,7 +11,9 @@ import { DETACHED_MESSAGES } from './messages/erasure/detached-content-format.ts
 import { Eraser } from './messages/erasure/eraser.ts';
 import type { EraserPort } from './messages/erasure/eraser.ts';
 import type { MembershipLog } from './membership/membership-log.ts';
-import * as roleCode from './roles/role-support.ts';
+import { V3MembershipLog } from './membership/v3/v3-membership-log.ts';
+import { ROLE_SUPPORT } from './roles/role-support.ts';
+import type { RoleSupport } from './roles/role-support.ts';
 import { COUNTED_MESSAGES, TIMED_MESSAGES } from './messages/wire.ts';
 import type { MessageCodec } from './messages/wire.ts';
 
@@ -23,7 +25,7 @@ export interface GroupProtocol {
    */
   readonly load: (() => Promise<void>) | undefined;
   /** The code for roles, if this version has them. */
-  readonly roles?: typeof roleCode;
+  readonly roles?: RoleSupport;
   /** Makes an empty membership log with this version's rules. Call {@link load} before. */
   membership(our: PeerId, creator: PeerId): MembershipLog;
   /** The format of stored messages. */
@@ -144,8 +146,8 @@ const V3: GroupProtocol = {
   isUpgradable: false,
   isNewest: true,
   load: undefined,
-  roles: roleCode,
-  membership: (our, creator) => new roleCode.V3MembershipLog(our, creator),
+  roles: ROLE_SUPPORT,
+  membership: (our, creator) => new V3MembershipLog(our, creator),
   messages: DETACHED_MESSAGES,
   eraser: (port) => new Eraser(port),
 };

@@ -11,13 +11,10 @@ import { primitives } from '../base/crypto/index.ts';
 import { HearsayError } from '../base/errors.ts';
 import { uncheckedRumorId } from '../base/ids.ts';
 import type { RumorId } from '../base/ids.ts';
-import { isBytes } from '../base/util/is-bytes.ts';
 import { keepNewest } from '../base/util/fifo-eviction.ts';
 import { TextCache } from './text-cache.ts';
 import { isMark, isName, MAX_NAME_BYTES } from './name-validation.ts';
 
-/** The mark of pokes that hand a rumor to a proxy. */
-export const GOSSIP_RUMOR = 'gossip-rumor';
 /** The values of a rumor's first byte, its format version, that this release can read. */
 export const KNOWN_KINDS: readonly number[] = [0];
 
@@ -71,24 +68,6 @@ export function parseRumor(bytes: Uint8Array, maxPayloadBytes: number): WireRumo
   if (bytes.length - MARK_AT - markLength > maxPayloadBytes) return 'too-large';
   const mark = known.read(bytes, MARK_AT, markLength);
   return mark === undefined ? 'bad-mark' : { bytes, kind, mark, payload: bytes.subarray(MARK_AT + markLength) };
-}
-
-/** Encodes a rumor for proxy passing: the remaining hops as a u8, then the rumor. */
-export function passedRumor(rumor: Uint8Array, hops: number): Uint8Array {
-  const bytes = new Uint8Array(1 + rumor.length);
-  bytes[0] = hops;
-  bytes.set(rumor, 1);
-  return bytes;
-}
-
-/** Parses the output of {@link passedRumor}. Never throws. */
-export function parsePassed(
-  data: unknown,
-  maxPayloadBytes: number,
-): { readonly hops: number; readonly rumor: WireRumor } | RumorFault {
-  if (!isBytes(data)) return 'not-bytes';
-  const rumor = parseRumor(data.subarray(1), maxPayloadBytes);
-  return typeof rumor === 'string' ? rumor : { hops: data[0]!, rumor };
 }
 
 function decodeMark(utf8: Uint8Array): Mark | undefined {

@@ -3,7 +3,6 @@ export { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from
 export { HearsayError } from '../base/errors.ts';
 export { isPeerId, peerId } from '../base/ids.ts';
 export { DEFAULT_LIMITS } from '../base/limits.ts';
-export { createNode } from './create-node.ts';
 export { bridge } from './topics/bridge.ts';
 export { verifyAgent } from '../base/agent-signature.ts';
 export { createIdentity, identityFromSeed, openIdentity } from '../transport/identity.ts';

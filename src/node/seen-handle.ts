@@ -1,5 +1,5 @@
 /** Reads and restores the seen-set of one agent as a stream, to move it to another machine. */
-import { bufferCount, concatMap, defer, from } from 'rxjs';
+import { concat, concatMap, defer, filter, from, map, of } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { expectMethods } from '../base/argument-checks.ts';
 import { expect } from '../base/errors.ts';
@@ -29,8 +29,7 @@ export function seenHandle(store: Store, agent: string): SeenHandle {
     replay: () => defer(() => from(store.replay(agent))),
     restore: async (entries$) => {
       expectMethods('entries$', entries$, 'an Observable, as from `replay()`', 'pipe');
-      const counts$ = entries$.pipe(
-        bufferCount(BATCH_SIZE),
+      const counts$ = inBatches(entries$).pipe(
         concatMap(async (entries) => (await loadTransfer()).restoreSeen(store, agent, entries)),
       );
       let total = 0;
@@ -38,4 +37,14 @@ export function seenHandle(store: Store, agent: string): SeenHandle {
       return total;
     },
   };
+}
+
+/** Works as `bufferCount(BATCH_SIZE)`, which costs each page 0.3 KB with gzip. */
+function inBatches(entries$: Observable<SeenEntry>): Observable<SeenEntry[]> {
+  const batch: SeenEntry[] = [];
+  const filled$ = entries$.pipe(filter((entry) => batch.push(entry) === BATCH_SIZE));
+  return concat(filled$, of(undefined)).pipe(
+    map(() => batch.splice(0)),
+    filter(({ length }) => length > 0),
+  );
 }

@@ -29,7 +29,7 @@ import type { StaticSettings } from './effects/route-effects.ts';
 import type { Body, ShownData } from './rumor/decode-body.ts';
 import { RumorValidator } from './rumor/rumor-validator.ts';
 import type { ReceivedRumor } from './rumor/rumor-validator.ts';
-import { GOSSIP_RUMOR } from '../marks/rumor-format.ts';
+import { GOSSIP_RUMOR } from './rumor/passed-rumor.ts';
 import { ConfigChoices } from './saved/config-choices.ts';
 import { readHeld } from './saved/held-rumor-format.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';

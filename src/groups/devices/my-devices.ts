@@ -3,7 +3,7 @@
  * (docs/protocol/devices.md). Each device runs a reconciliation loop: it applies the map locally, and writes its user's
  * actions there. So all devices join what one of them joins, and a member of this group is admitted to all others.
  */
-import { defaultIfEmpty, filter, firstValueFrom, merge, race, startWith } from 'rxjs';
+import { defaultIfEmpty, filter, firstValueFrom, merge, startWith } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -179,7 +179,7 @@ export class MyDevices implements OwnDevices {
       filter(isAnswered),
       defaultIfEmpty(undefined),
     );
-    await firstValueFrom(race(answers$, after(clock, HISTORY_MS)));
+    await firstValueFrom(merge(answers$, after(clock, HISTORY_MS)));
   }
 
   /**

@@ -11,7 +11,6 @@ import {
   distinctUntilChanged,
   EMPTY,
   firstValueFrom,
-  lastValueFrom,
   Observable,
   ReplaySubject,
   skipWhile,
@@ -228,7 +227,7 @@ export class Files {
     this.#scheduler.hurry(file);
     const loaded = this.load(file).pipe(takeUntil(aborted$(signal)));
     const load = this.#loads.get(file);
-    await lastValueFrom(loaded, { defaultValue: undefined });
+    await loaded.forEach(() => undefined);
     if (signal?.aborted === true && load !== undefined && this.#loads.get(file) === load && (load.callers -= 1) === 0)
       this.stop(file);
     signal?.throwIfAborted();

@@ -1,6 +1,14 @@
-/** The code of group protocol v3 and its roles, which `protocol-versions.ts` hands to the groups of that version. */
-export { V3MembershipLog } from '../membership/v3/v3-membership-log.ts';
-export { RoleEnforcement } from './role-enforcement.ts';
-export { proposalsOf } from './proposals.ts';
-export { REFUSALS } from './role-refusals.ts';
-export { voidRangesOf } from './void-ranges.ts';
+/** The code for the roles of group protocol v3, which `protocol-versions.ts` hands to the groups of that version. */
+import { proposalsOf } from './proposals.ts';
+import { RoleEnforcement } from './role-enforcement.ts';
+import { REFUSALS } from './role-refusals.ts';
+import { voidRangesOf } from './void-ranges.ts';
+
+export interface RoleSupport {
+  readonly RoleEnforcement: typeof RoleEnforcement;
+  readonly proposalsOf: typeof proposalsOf;
+  readonly REFUSALS: typeof REFUSALS;
+  readonly voidRangesOf: typeof voidRangesOf;
+}
+
+export const ROLE_SUPPORT: RoleSupport = { RoleEnforcement, proposalsOf, REFUSALS, voidRangesOf };

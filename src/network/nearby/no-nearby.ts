@@ -1,5 +1,5 @@
 /** The browser's stand-in for LAN discovery. Browsers have no mDNS, so it fails with `HEARSAY_NOT_SUPPORTED`. */
-import { throwError } from 'rxjs';
+import { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { Nearby, NearbyPort } from './nearby-types.ts';
 
@@ -10,7 +10,7 @@ export function makeNearby({ showsPals }: NearbyPort): Nearby {
       message: 'A browser cannot look for people in its network. Use an invite.',
     });
   return {
-    people$: throwError(error),
+    people$: new Observable((subscriber) => subscriber.error(error())),
     start: () => (showsPals ? Promise.reject(error()) : Promise.resolve()),
     missed: () => undefined,
     topicOpened: () => undefined,

@@ -4,9 +4,7 @@
  * `keeper-sync.ts` has the algorithm.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { hashOfItem } from '../server/item-hash.ts';
 import type { Post, Put } from '../server/wire.ts';
-import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import { mix32 } from '../../../base/random.ts';
 import type { FormerKeepers } from './former-keepers.ts';
 import type { Keeper } from '../../group.ts';
@@ -22,12 +20,10 @@ import type { ChainCursor } from './remote-store-state.ts';
 import type { Replica, AntiEntropy } from '../../sync/anti-entropy.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
 
-/** A request to a keeper. The shell sends it once the event is on disk. */
-export type KeeperRequest =
-  /** Passes on the addresses that members have announced for a keeper that is no friend of this user. */
-  | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
+/** A request of `KeeperSync` about one encrypted store. */
+export type StoreRequest =
   | { readonly type: 'follow'; readonly keeper: PeerId; readonly shelf: string; readonly isInside: boolean }
-  | { readonly type: 'unfollow' | 'close' | 'drop'; readonly keeper: PeerId; readonly shelf: string }
+  | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly shelf: string }
   | { readonly type: 'ask'; readonly keeper: PeerId; readonly shelf: string; readonly chain: string }
   | {
       readonly type: 'read';
@@ -36,7 +32,14 @@ export type KeeperRequest =
       readonly chain: string;
       readonly after: number;
     }
-  | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put }
+  | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put };
+
+/** A request to a keeper. The shell sends it once the event is on disk. */
+export type KeeperRequest =
+  /** Passes on the addresses that members have announced for a keeper that is no friend of this user. */
+  | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
+  | StoreRequest
+  | { readonly type: 'drop'; readonly keeper: PeerId; readonly shelf: string }
   | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
   | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
 
@@ -70,11 +73,6 @@ export interface GroupKeepersPort {
  */
 type ReviewReason = 'neighbours' | 'told';
 
-/**
- * The replicas of the membership log, which are read from a keeper before all others, since they decide whose data
- * count.
- */
-const FIRST = ['roll', 'more'];
 /** The key prefix of the saved cursor in each chain. A value of `null` means that the chain must be read again. */
 const CURSORS = 'keeper/';
 /** A placeholder keeper id. Its store id seeds a ranking of keepers that is equal at all members. */
@@ -88,10 +86,6 @@ const MAX_ANNOUNCED = 8;
  * choice: a household).
  */
 const MAX_MEMBERS = 8;
-const REASONS = {
-  lost: 'no longer has everything that this device put there. It gets it again',
-  changed: 'gave something else than members put there. This device reads it again later',
-} as const;
 const TOO_LARGE =
   'the new key of this group needs a statement that is too large for keepers. Members get it when they are online together';
 
@@ -164,60 +158,19 @@ export class KeeperSelection {
    * Starts the keeper client. No keeper is asked before this call and a {@link review}.
    * @param code loaded on demand in a page
    */
-  attach(code: Pick<typeof KeeperCode, 'FormerKeepers' | 'KeeperSync' | 'Uploads'>): void {
+  attach(code: Pick<typeof KeeperCode, 'createKeeperClient'>): void {
     if (this.#sync !== undefined) return;
-    const port = this.#port;
-    const { ring } = port;
-    const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
-    const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
-    const former = (this.#former = new code.FormerKeepers({ ...port, save }));
-    if (port.isErasing)
-      this.#uploads = new code.Uploads(
-        {
-          our: port.our,
-          now: () => port.now(),
-          save,
-          storeIdAt: (keeper) => this.storeIdAt(keeper),
-          redact: (job) => request({ type: 'redact', keeper: job.keeper, job }),
-        },
-        port.saved,
-      );
-    this.#sync = new code.KeeperSync(
-      {
-        our: port.our,
-        isInside: (keeper) => this.#isInside(keeper),
-        mayBegin: (keeper) => this.#isInside(keeper) || this.#friends.includes(keeper),
-        isFormer: (keeper) => former.has(keeper) && !this.#isInside(keeper) && !this.#friends.includes(keeper),
-        exhausted: (keeper) => {
-          former.forget(keeper);
-          this.reviewSoon('told');
-        },
-        wants: (keeper, name) =>
-          !this.#isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
-        storeAt: (keeper) => (this.#isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
-        merged: () => port.merged(),
-        hashOf: hashOfItem,
-        sealErasable: (name, item, upload) => (name === 'log' ? this.#uploads?.seal(item, upload) : undefined),
-        encode: (value) => encodePayload(value, Infinity),
-        decode: dataIn,
-        follow: (keeper, shelf) => request({ type: 'follow', keeper, shelf, isInside: this.#isInside(keeper) }),
-        unfollow: (keeper, shelf) => request({ type: 'unfollow', keeper, shelf }),
-        close: (keeper, shelf) => request({ type: 'close', keeper, shelf }),
-        ask: (keeper, shelf, chain) => request({ type: 'ask', keeper, shelf, chain }),
-        read: (keeper, shelf, chain, after) => request({ type: 'read', keeper, shelf, chain, after }),
-        put: (keeper, put) => request({ type: 'put', keeper, put }),
-        remember: (key, cursor) => save(CURSORS + key, cursor ?? null),
-        forget: (key) => save(CURSORS + key, undefined),
-        accuse: (keeper, what) => {
-          // The keeper may have lost this device's mailbox items, too.
-          if (what === 'lost') this.returned(keeper);
-          const reason = `a friend who keeps for this group ${REASONS[what]}`;
-          port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
-        },
-      },
-      FIRST,
-      this.#cursors,
-    );
+    const client = code.createKeeperClient(this.#port, {
+      cursors: this.#cursors,
+      saveCursor: (key, cursor) => void this.#port.outcome().saves.push([CURSORS + key, cursor]),
+      isInside: (keeper) => this.#isInside(keeper),
+      isFriend: (keeper) => this.#friends.includes(keeper),
+      exhausted: () => this.reviewSoon('told'),
+      lost: (keeper) => this.returned(keeper),
+    });
+    this.#former = client.former;
+    this.#uploads = client.uploads;
+    this.#sync = client.sync;
     for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
   }
 

@@ -7,8 +7,7 @@ import { lazily } from '../../../base/util/lazy-import.ts';
 import type { Store } from '../../../store/store.ts';
 import { isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
-import { mayBeFirewalled, localAddresses, withoutRedundantIpv4 } from './wildcard-address-expansion.ts';
-import { reachOf } from './reachability.ts';
+import { mayBeFirewalled, reachOf } from './reachability.ts';
 import type { Reach } from './reachability.ts';
 import type { PortMappings } from './port-mappings.ts';
 
@@ -29,6 +28,8 @@ export class DirectAddresses {
   readonly #listening: string[] = [];
   /** The router's port mappings. Undefined unless the node listens. */
   #portMappings: PortMappings | undefined;
+  /** Expands a wildcard listening address. The function loads on demand, before the first listener opens. */
+  #expand: (listening: string) => readonly string[] = (listening) => [listening];
   #direct: readonly string[] = [];
   #isSettled = false;
 
@@ -57,7 +58,8 @@ export class DirectAddresses {
 
   async #listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
-    const { listenAt, listenOnPersistentPort, PortMappings } = await load();
+    const { listenAt, listenOnPersistentPort, PortMappings, localAddresses, withoutRedundantIpv4 } = await load();
+    this.#expand = localAddresses;
     this.#portMappings = new PortMappings();
     const listening = this.#listening;
     if (listensByDefault) listening.push(...(await listenOnPersistentPort(links, store)));
@@ -121,7 +123,7 @@ export class DirectAddresses {
   #directNow(): readonly string[] {
     const { announce } = this.#config;
     // A node with announced addresses, such as a public name, does not reveal its LAN addresses.
-    const own = announce.length === 0 ? this.#listening.flatMap(localAddresses) : this.#listening;
+    const own = announce.length === 0 ? this.#listening.flatMap(this.#expand) : this.#listening;
     return [...announce, ...(this.#portMappings?.addresses ?? []), ...own];
   }
 

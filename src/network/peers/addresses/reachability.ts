@@ -49,3 +49,11 @@ export function reachOf(sure: readonly string[], all: readonly string[], router:
     return { who: 'network', text: `Only people in your own network can reach you. ${HELP[router]}` };
   return { who: 'nobody', text: `Nobody else can reach you. ${HELP[router]}` };
 }
+
+/**
+ * Whether an address may be reachable only from the LAN: home routers silently block inbound IPv6.
+ * @param named addresses that the user chose, which are assumed to work
+ */
+export function mayBeFirewalled(address: string, named: readonly string[]): boolean {
+  return parseAddress(address).host.includes(':') && !isRelayAddress(address) && !named.includes(address);
+}

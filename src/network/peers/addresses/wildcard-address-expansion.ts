@@ -1,7 +1,6 @@
 /** Expands wildcard listening addresses into the interface addresses that others can dial. I/O adapter. */
 import { localHosts } from '#platform';
 import { hostPrefix, isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
-import { isRelayAddress } from '../../../transport/address/relay-address.ts';
 
 /** The most IPv4 addresses to announce (our choice: a record holds eight addresses, and two may be relay addresses). */
 const MAX_IPV4_HOSTS = 4;
@@ -25,14 +24,6 @@ export function localAddresses(listening: string): readonly string[] {
     at.hostname = isIpv6(each) ? `[${each}]` : each;
     return parseAddress(at.href).url;
   });
-}
-
-/**
- * Whether an address may be reachable only from the LAN: home routers silently block inbound IPv6.
- * @param named addresses that the user chose, which are assumed to work
- */
-export function mayBeFirewalled(address: string, named: readonly string[]): boolean {
-  return isIpv6(parseAddress(address).host) && !isRelayAddress(address) && !named.includes(address);
 }
 
 /** Drops each `0.0.0.0` whose port is also to be opened at `[::]`, which is dual-stack. */

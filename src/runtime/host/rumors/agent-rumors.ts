@@ -11,7 +11,7 @@ import { Exchange } from '../../exchange/exchange.ts';
 import type { Peer } from '../../exchange/peer.ts';
 import { metricsOf, waitingFor } from '../../exchange/rumor-route.ts';
 import type { RumorRoute } from '../../exchange/rumor-route.ts';
-import type { PeerExplanation, Trace } from '../../../base/delivery-explanation.ts';
+import type { Explanation, PeerExplanation, Trace } from '../../../base/delivery-explanation.ts';
 import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';
@@ -25,6 +25,8 @@ import { ExchangeIoAdapter } from './exchange-io-adapter.ts';
 import type { AgentRumorsPort } from './exchange-io-adapter.ts';
 import { DisconnectedSubscribers } from './disconnected-subscribers.ts';
 import { AckBarrier } from './ack-barrier.ts';
+import { explain } from './explain-delivery.ts';
+import type { ExplainPort } from './explain-delivery.ts';
 import { readLog } from './recover-exchange.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
@@ -272,6 +274,11 @@ export class AgentRumors {
   /** The peers that will receive a rumor which is still held for proxy passing. */
   waitingFor(): readonly PeerExplanation[] {
     return waitingFor(this.#exchange.peers);
+  }
+
+  /** Serves `app.explain`. */
+  explain(id: string, port: ExplainPort): Explanation | undefined {
+    return explain(id, this, port);
   }
 
   /**

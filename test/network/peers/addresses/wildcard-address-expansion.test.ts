@@ -1,7 +1,7 @@
 import os from 'node:os';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { mayBeFirewalled } from '../../../../src/network/peers/addresses/reachability.ts';
 import {
-  mayBeFirewalled,
   localAddresses,
   withoutRedundantIpv4,
 } from '../../../../src/network/peers/addresses/wildcard-address-expansion.ts';

@@ -1,10 +1,10 @@
 /** Tests what an app and its node can tell about messages and links. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, GossipApp, GossipConfig, HearsayNode, Trace } from '../../src/index.ts';
-import { ManualClock } from '../support/clock.ts';
-import { TestNetwork, befriend, next } from '../support/nodes.ts';
+import { defineMarks, withGossip } from '../../../../src/index.ts';
+import type { Agent, GossipApp, GossipConfig, HearsayNode, Trace } from '../../../../src/index.ts';
+import { ManualClock } from '../../../support/clock.ts';
+import { TestNetwork, befriend, next } from '../../../support/nodes.ts';
 
 const marks = defineMarks({ line: z.string().max(100) });
 const lines: Agent = { onPoke: ({ data }) => marks.invent('line', data as string) };

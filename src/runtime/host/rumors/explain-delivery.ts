@@ -2,24 +2,29 @@
  * `app.explain`: combines the diagnostics of the exchange and the wrapper into how a message arrived, and why some
  * peers did not get it. Sans-I/O.
  */
-import type { Explanation, PeerExplanation, WhyNot } from '../base/delivery-explanation.ts';
-import type { AgentRumors } from '../runtime/host/rumors/agent-rumors.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { HeldRoute } from '../wrapper/core/held-rumors.ts';
+import type { Explanation, PeerExplanation, WhyNot } from '../../../base/delivery-explanation.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { RumorRoute } from '../../exchange/rumor-route.ts';
 
 export interface ExplainPort {
   readonly our: PeerId;
-  readonly rumors: Pick<AgentRumors, 'routeOf' | 'waitingFor'>;
   /** The route of a rumor that is held for proxy passing. */
-  readonly held: (id: string) => HeldRoute | undefined;
+  readonly held: (
+    id: string,
+  ) => (Pick<RumorRoute, 'hops' | 'from'> & { readonly proxy: PeerId | undefined }) | undefined;
   /** The reason why `tell` excludes the peer, if it does. */
   readonly refusal: (peer: PeerId) => WhyNot | undefined;
   /** All pals and connected peers, each with whether it is connected. */
   readonly peers: ReadonlyMap<PeerId, boolean>;
 }
 
-export function explain(id: string, port: ExplainPort): Explanation | undefined {
-  const { our, rumors, held, peers, refusal } = port;
+interface Routes {
+  routeOf(id: string): RumorRoute | undefined;
+  waitingFor(): readonly PeerExplanation[];
+}
+
+export function explain(id: string, rumors: Routes, port: ExplainPort): Explanation | undefined {
+  const { our, held, peers, refusal } = port;
   const route = rumors.routeOf(id);
   const waits = route === undefined ? held(id) : undefined;
   if (route === undefined && waits === undefined) return undefined;

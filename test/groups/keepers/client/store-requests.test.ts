@@ -1,6 +1,6 @@
 /** What a group asks of keepers, and what it forgets when they are gone. */
 import { expect, test } from '@jest/globals';
-import { KeeperAdapter } from '../../../../src/groups/keepers/client/keeper-adapter.ts';
+import { StoreRequests } from '../../../../src/groups/keepers/client/store-requests.ts';
 import type { KeeperAdapterPort } from '../../../../src/groups/keepers/client/keeper-adapter.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
@@ -18,7 +18,7 @@ test('a question to a keeper whose link is lost ends with the link', () => {
     ask: (_keeper: PeerId, shelf: string) => () => void ended.push(shelf),
   };
   const port = { our: ANN, keepers, members: keepers, runEvent: () => undefined } as unknown as KeeperAdapterPort;
-  const talk = new KeeperAdapter(port);
+  const talk = new StoreRequests(port);
   talk.perform({ type: 'ask', keeper: DAN, shelf: 'another', chain: 'log' });
   talk.perform({ type: 'follow', keeper: CAT, shelf: 'trip', isInside: false });
   talk.perform({ type: 'ask', keeper: CAT, shelf: 'trip', chain: 'log' });

@@ -1,0 +1,95 @@
+/** Builds the parts of a group's keeper client that a page loads on demand, and connects them to the group's core. */
+import type { PeerId } from '../../../base/ids.ts';
+import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { Uploads } from '../redaction/upload-index.ts';
+import { hashOfItem } from '../server/item-hash.ts';
+import { FormerKeepers } from './former-keepers.ts';
+import type { GroupKeepersPort, KeeperRequest } from './keeper-selection.ts';
+import type { KeeperSyncPort } from './keeper-sync-port.ts';
+import { KeeperSync } from './keeper-sync.ts';
+import type { ChainCursor } from './remote-store-state.ts';
+
+/** The keeper client's access to the state of `KeeperSelection`. */
+export interface SelectionPort {
+  /** The saved cursors in the keepers' chains, as they were when the group opened. */
+  readonly cursors: ReadonlyMap<string, ChainCursor | undefined>;
+  /** @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor */
+  readonly saveCursor: (key: string, cursor: ChainCursor | null | undefined) => void;
+  /** Whether the host of a store is a member of the group. */
+  readonly isInside: (keeper: PeerId) => boolean;
+  readonly isFriend: (keeper: PeerId) => boolean;
+  /** Called when the keeper of a departed member has nothing more to read. */
+  exhausted(): void;
+  /** Called when a keeper has lost data that this device put there. */
+  lost(keeper: PeerId): void;
+}
+
+export interface KeeperClient {
+  readonly sync: KeeperSync;
+  readonly former: FormerKeepers;
+  /** `undefined` unless the group's protocol version erases messages. */
+  readonly uploads: Uploads | undefined;
+}
+
+/**
+ * The replicas of the membership log, which are read from a keeper before all others, since they decide whose data
+ * count.
+ */
+const FIRST = ['roll', 'more'];
+const REASONS = {
+  lost: 'no longer has everything that this device put there. It gets it again',
+  changed: 'gave something else than members put there. This device reads it again later',
+} as const;
+
+export function createKeeperClient(port: GroupKeepersPort, selection: SelectionPort): KeeperClient {
+  const { ring } = port;
+  const { saveCursor, isInside, isFriend } = selection;
+  const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
+  const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
+  const former = new FormerKeepers({ ...port, save });
+  const uploads = port.isErasing
+    ? new Uploads(
+        {
+          our: port.our,
+          now: () => port.now(),
+          save,
+          storeIdAt: (keeper) => ring.storeAtKeeper(keeper)?.id,
+          redact: (job) => request({ type: 'redact', keeper: job.keeper, job }),
+        },
+        port.saved,
+      )
+    : undefined;
+  const syncPort: KeeperSyncPort = {
+    our: port.our,
+    isInside,
+    mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
+    isFormer: (keeper) => former.has(keeper) && !isInside(keeper) && !isFriend(keeper),
+    exhausted: (keeper) => {
+      former.forget(keeper);
+      selection.exhausted();
+    },
+    wants: (keeper, name) =>
+      !isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
+    storeAt: (keeper) => (isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
+    merged: () => port.merged(),
+    hashOf: hashOfItem,
+    sealErasable: (name, item, upload) => (name === 'log' ? uploads?.seal(item, upload) : undefined),
+    encode: (value) => encodePayload(value, Infinity),
+    decode: dataIn,
+    follow: (keeper, shelf) => request({ type: 'follow', keeper, shelf, isInside: isInside(keeper) }),
+    unfollow: (keeper, shelf) => request({ type: 'unfollow', keeper, shelf }),
+    close: (keeper, shelf) => request({ type: 'close', keeper, shelf }),
+    ask: (keeper, shelf, chain) => request({ type: 'ask', keeper, shelf, chain }),
+    read: (keeper, shelf, chain, after) => request({ type: 'read', keeper, shelf, chain, after }),
+    put: (keeper, put) => request({ type: 'put', keeper, put }),
+    remember: (key, cursor) => saveCursor(key, cursor ?? null),
+    forget: (key) => saveCursor(key, undefined),
+    accuse: (keeper, what) => {
+      // The keeper may have lost this device's mailbox items, too.
+      if (what === 'lost') selection.lost(keeper);
+      const reason = `a friend who keeps for this group ${REASONS[what]}`;
+      port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
+    },
+  };
+  return { sync: new KeeperSync(syncPort, FIRST, selection.cursors), former, uploads };
+}

@@ -1,0 +1,109 @@
+/**
+ * Sends a group's subscriptions, reads and writes to its encrypted stores at keepers and members, and feeds the answers
+ * back as events of the core. I/O adapter.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { KeeperAdapterPort } from './keeper-adapter.ts';
+import type { StoreRequest } from './keeper-selection.ts';
+import type { KeeperStoreClient } from './keeper-store-client.ts';
+
+export class StoreRequests {
+  readonly #port: KeeperAdapterPort;
+  /** The function that ends each subscription, by store id. */
+  readonly #followed = new Map<string, () => void>();
+  /** The ids of the encrypted stores that members host, as opposed to those at keepers outside the group. */
+  readonly #inside = new Set<string>();
+  /** The store and chain of each open request, by the function that cancels it. */
+  readonly #asked = new Map<() => void, { readonly shelf: string; readonly chain: string }>();
+  /** The id of the encrypted store that this device hosts for members. */
+  #lent: string | undefined;
+
+  constructor(port: KeeperAdapterPort) {
+    this.#port = port;
+  }
+
+  perform(request: StoreRequest): void {
+    const { keeper } = request;
+    const { keepers, runEvent } = this.#port;
+    const shelf = request.type === 'put' ? request.put.shelf : request.shelf;
+    if (request.type === 'follow') return this.#follow(keeper, shelf, request.isInside);
+    const links: KeeperStoreClient = this.#inside.has(shelf) ? this.#port.members : keepers;
+    switch (request.type) {
+      case 'unfollow':
+        this.#followed.get(shelf)?.();
+        return void this.#followed.delete(shelf);
+      case 'close':
+        return links.close(keeper, shelf);
+      case 'ask':
+        return this.#ask(shelf, request.chain, (done) =>
+          links.ask(keeper, shelf, request.chain, (summary) => {
+            done();
+            runEvent((keeperSync, nowMs) => keeperSync.summarized(shelf, request.chain, summary, nowMs));
+          }),
+        );
+      case 'read':
+        return this.#ask(shelf, request.chain, (done) =>
+          links.read(keeper, shelf, request.chain, request.after, (items, last) => {
+            done();
+            runEvent((keeperSync, nowMs) => {
+              for (const item of items) keeperSync.item(shelf, request.chain, item, nowMs);
+              keeperSync.ended(shelf, request.chain, last, nowMs);
+            });
+          }),
+        );
+      case 'put':
+        return links.put(keeper, request.put, (refused) =>
+          runEvent((keeperSync, nowMs) => keeperSync.answered(shelf, request.put.chain, refused, nowMs)),
+        );
+    }
+  }
+
+  /** Checks anew who may use the encrypted store that this device hosts. Call it when the members have changed. */
+  membersChanged(): void {
+    if (this.#lent !== undefined) this.#port.members.lend(this.#lent, (peer) => this.#port.isMember(peer));
+  }
+
+  /** Ends all subscriptions and requests. Call it when the core is rebuilt, or the group closes. */
+  end(): void {
+    for (const end of [...this.#followed.values(), ...this.#asked.keys()]) end();
+    this.#followed.clear();
+    this.#asked.clear();
+  }
+
+  #follow(keeper: PeerId, shelf: string, isInside: boolean): void {
+    const { our, keepers, members, runEvent } = this.#port;
+    this.#followed.get(shelf)?.();
+    if (isInside) this.#inside.add(shelf);
+    if (keeper === our) {
+      this.#lent = shelf;
+      this.membersChanged();
+    }
+    const end = (isInside ? members : keepers).follow(keeper, shelf, {
+      linked: () => runEvent((keeperSync) => keeperSync.linked(shelf)),
+      receivedState: (state) => {
+        if (state.addresses !== undefined) this.#port.introduced(keeper, state.addresses);
+        runEvent((keeperSync, nowMs) => keeperSync.receivedState(shelf, state, nowMs));
+      },
+      lost: () => {
+        // The open requests for this store will never be answered.
+        for (const [endOne, on] of this.#asked) if (on.shelf === shelf && this.#asked.delete(endOne)) endOne();
+        runEvent((keeperSync) => keeperSync.lost(shelf));
+      },
+      refused: () => runEvent((keeperSync) => keeperSync.refused(shelf)),
+    });
+    this.#followed.set(shelf, () => {
+      end();
+      if (keeper !== our) return;
+      this.#lent = undefined;
+      members.takeBack(shelf);
+    });
+  }
+
+  /** Sends a request, and cancels the chain's previous one, whose late answer would be taken for the new one's. */
+  #ask(shelf: string, chain: string, begin: (done: () => void) => () => void): void {
+    for (const [endOne, on] of this.#asked)
+      if (on.shelf === shelf && on.chain === chain && this.#asked.delete(endOne)) endOne();
+    const end = begin(() => void this.#asked.delete(end));
+    this.#asked.set(end, { shelf, chain });
+  }
+}
