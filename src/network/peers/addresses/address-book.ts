@@ -188,7 +188,8 @@ export class AddressBook {
   }
 
   /**
-   * Reads the bytes of {@link toBytes}, without records that have expired.
+   * Reads the bytes of {@link toBytes}, without records that have expired. It evicts no peer, because a starting node
+   * does not know its pals yet. The next change of the book enforces `maxRecords`.
    * @throws HearsayError `HEARSAY_STORE_DAMAGED`
    */
   static fromBytes(bytes: Uint8Array, options: AddressBookOptions, nowMs: number): AddressBook {
@@ -215,7 +216,6 @@ export class AddressBook {
       const contacts = book.topic(topic);
       for (const [at, peer] of peers.entries()) contacts.restore({ peer, record: undefined }, at < worked);
     }
-    book.#trim(nowMs);
     return book;
   }
 

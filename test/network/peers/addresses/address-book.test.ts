@@ -189,19 +189,32 @@ describe('on disk', () => {
     const saved = Buffer.from(addresses.toBytes());
     saved[saved.indexOf(bytes) + 40]! ^= 1;
     const read = jest.spyOn(AddressBook.prototype, 'read');
-    const again = AddressBook.fromBytes(new Uint8Array(saved), { ...options, maxRecords: 1 }, NOW);
+    const again = AddressBook.fromBytes(new Uint8Array(saved), { ...options, maxRecords: 2 }, NOW);
+    again.worked(dan.id, at(4), NOW);
+    expect(again.size).toBe(2);
     expect(read).toHaveBeenCalledTimes(0);
     expect([again.addressesOf(bob.id, NOW), again.recordOf(bob.id, NOW)]).toEqual([[], undefined]);
     expect(read).toHaveBeenCalledTimes(1);
     read.mockRestore();
   });
 
-  test('a saved book shrinks to a lower bound', () => {
+  test('a saved book shrinks to a lower bound at its next change', () => {
     const addresses = book();
     for (const [n, identity] of [bob, cat, dan].entries()) addresses.worked(identity.id, at(n), NOW + n);
-    expect(
-      AddressBook.fromBytes(addresses.toBytes(), { ...options, maxRecords: 1 }, NOW).addressesOf(dan.id, NOW),
-    ).toEqual([at(2)]);
+    const again = AddressBook.fromBytes(addresses.toBytes(), { ...options, maxRecords: 1 }, NOW + 2);
+    again.worked(dan.id, at(2), NOW + 3);
+    expect([again.size, again.addressesOf(dan.id, NOW)]).toEqual([1, [at(2)]]);
+  });
+
+  test('a full book retains the addresses of a pal, although it is read before the pals are known', () => {
+    const addresses = book({ maxRecords: 2, pals: [bob] });
+    for (const [n, identity] of [bob, cat, dan].entries()) addresses.worked(identity.id, at(n), NOW + n);
+    const pals = new Set<PeerId>();
+    const isPal = (peer: PeerId): boolean => pals.has(peer);
+    const again = AddressBook.fromBytes(addresses.toBytes(), { ...options, maxRecords: 2, isPal }, NOW + 2);
+    pals.add(bob.id);
+    again.worked(eve.id, at(3), NOW + 3);
+    expect([bob, cat, dan, eve].map(({ id }) => again.addressesOf(id, NOW))).toEqual([[at(0)], [], [at(2)], [at(3)]]);
   });
 
   test('fields of a later version do no harm', () => {
