@@ -14,6 +14,7 @@ import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { directReceipt } from '../messages/receipt-messages.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
+import type { Tombstones } from '../messages/tombstones.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/upgrade-notice.ts';
 import type { NeighbourSync } from '../sync/neighbour-sync.ts';
@@ -44,7 +45,8 @@ export class GroupCore {
   readonly members: MembershipLog;
   readonly membership: MembershipWriter;
   readonly keepers: KeeperSelection;
-  readonly log: Pick<MessageLog, 'get' | 'floor' | 'lineOf'>;
+  readonly log: Pick<MessageLog, 'get' | 'floor' | 'lineOf' | 'messagesBy'>;
+  readonly tombstones: Pick<Tombstones, 'entries'>;
   readonly map: SharedMapWiring;
   readonly apps: AppEntryManager;
   readonly broadcasts: BroadcastReceiver;
@@ -60,6 +62,7 @@ export class GroupCore {
     this.membership = parts.membership;
     this.keepers = parts.keepers;
     this.log = parts.log;
+    this.tombstones = parts.kept.tombstones;
     this.map = parts.map;
     this.apps = parts.kept.apps;
     this.broadcasts = parts.broadcasts;

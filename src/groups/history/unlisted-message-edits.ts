@@ -28,6 +28,7 @@ export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, o
 /**
  * Builds the edit or take-back of a stored message of this user that `group.history` does not list, because the app
  * asked for only the latest messages. A take-back may also name a message that retention has pruned, by its id alone.
+ * A pruned entry that left no tombstone is unknown, so its id is accepted even if the entry was an edit.
  * @returns `undefined` for any other id, and for a message that is taken back already
  */
 export function changeOutsideHistory(
@@ -36,17 +37,22 @@ export function changeOutsideHistory(
   id: string,
   isTakenBack: boolean,
 ): MessageChange | undefined {
-  const { snapshot: all, log, members } = core;
-  const author = [...members.members.values()].find(({ device }) => typeof id === 'string' && id.startsWith(device));
+  const { log, members } = core;
+  const devices = [...members.members.values()];
+  const author = devices.find(({ device }) => typeof id === 'string' && id.startsWith(device));
   if (author === undefined || author.person !== members.members.get(our)?.person) return undefined;
   const number = Number(id.split('/')[1]);
   if (!Number.isSafeInteger(number) || number < 1 || id !== idOf(author.device, number)) return undefined;
   const entry = log.get(author.device, number);
+  const tombstones = core.tombstones.entries;
+  if (tombstones.some((one) => one.author === author.device && one.number === number)) return undefined;
   const isItsTakeBack = (one: Entry): boolean =>
     isTakeBack(one) &&
     [id, entry?.origin].includes(one.changes!.id) &&
     members.members.get(one.author)?.person === author.person;
-  if (all.type === 'all' && all.entries.some(isItsTakeBack)) return undefined;
+  // Only the author's own devices can take the message back, so the messages of other people need not be decoded.
+  const own = devices.filter(({ person }) => person === author.person).map(({ device }) => log.messagesBy(device));
+  if ([tombstones, ...own].some((entries) => entries.some(isItsTakeBack))) return undefined;
   if (entry === undefined) return isTakenBack && number <= log.floor(author.device) ? { id, isTakenBack } : undefined;
   const { changes, takeBack, origin, signed } = entry;
   if (changes !== undefined || takeBack !== undefined || isOfApp(entry)) return undefined;

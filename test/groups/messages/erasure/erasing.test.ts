@@ -1,9 +1,10 @@
 /** Erasure in the cores of a v3 group: saved values, anti-entropy, and entries that a changed client gives. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { concat } from '../../../../src/base/util/concat.ts';
 import { BLOCK } from '../../../../src/groups/messages/storage-blocks.ts';
 import { contextOf } from '../../../../src/groups/keys/credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-content-format.ts';
+import { changeOutsideHistory } from '../../../../src/groups/history/unlisted-message-edits.ts';
 import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import type { MessageChange, Entry } from '../../../../src/groups/messages/message-log.ts';
 import { AUTHOR_BYTES, bodyOf, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/group-crypto.ts';
@@ -337,4 +338,25 @@ test('the repair of a fork says the version again that was not taken back, and e
   circle.pass(10_000);
   expect(holders(circle)).toEqual([]);
   expect(bob.texts.filter((text) => text !== null)).toEqual(['one', 'two']);
+});
+
+test('a pruned message can be taken back by its id, and a pruned take-back cannot', () => {
+  const [, ann] = circleOf('Ann');
+  const [first, second] = [say(ann, 'first'), say(ann, 'second')];
+  const change = takeBack(ann, first);
+  say(ann, 'last');
+  ann.act((core) => core.setRetention({ messages: 1, bytes: 2 ** 24 }));
+  const isAccepted = ({ author, number }: Entry): boolean =>
+    changeOutsideHistory(ann.core, author, idOf(author, number), true) !== undefined;
+  expect([first, second, change].map(isAccepted)).toEqual([false, true, false]);
+});
+
+test('a take-back by id does not decode the saved messages of other people', () => {
+  const [, ann, bob] = circleOf('Ann', 'Bob');
+  const { author, number } = say(ann, 'hers');
+  say(bob, 'his');
+  ann.start();
+  const changes = jest.spyOn(ann.core.log.get(bob.identity.id, 1)!, 'changes', 'get');
+  expect(changeOutsideHistory(ann.core, author, idOf(author, number), true)).toBeDefined();
+  expect(changes).not.toHaveBeenCalled();
 });
