@@ -326,7 +326,8 @@ export class MessageLog {
     this.apps.restore(author, apps, blocks);
     this.#resize(line, line.entries.length, bytes);
     line.gaps = gaps;
-    if (gaps.length > MAX_GAPS) raise(line, gaps[gaps.length - MAX_GAPS - 1]![1]);
+    const excess = gaps.length - MAX_GAPS - this.blanksOf(author);
+    if (excess > 0) raise(line, gaps[excess - 1]![1]);
     this.hasExtended ||= hasExtended;
     // Between gaps an author's timestamps rise, so the last entry has the highest.
     this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));

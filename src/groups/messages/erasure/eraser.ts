@@ -9,7 +9,6 @@
 import { attachmentsIn } from '../../files/attachment.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { idOf, isTakeBack } from '../message-log.ts';
 import type { Entry, MessageLog } from '../message-log.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
@@ -26,6 +25,11 @@ import { isSamePerson, TakeBackCoverage } from './take-back-coverage.ts';
 const HOLDERS = 'take-backs';
 /** The most blank entries, which are headers without content, held in memory (our choice: 4 MiB at most). */
 const MAX_BLANKS = 4_096;
+/**
+ * A key prefix, followed by the id of a blank entry. After a restart the log must still tolerate that entry's gap, or
+ * it would raise its floor and give up missing messages.
+ */
+const BLANKS = 'blank/';
 
 export interface EraserPort {
   readonly log: MessageLog;
@@ -56,15 +60,16 @@ export class Eraser {
   readonly #due: Entry[] = [];
   /**
    * Messages that arrived without content and wait for their take-back, by id. They are gaps in the log meanwhile,
-   * which any member can fill.
+   * which any member can fill. Only the ids survive a restart.
    */
-  readonly #blanks = new Map<string, Entry>();
+  readonly #blanks = new Map<string, Entry | undefined>();
   /** Which person each device belonged to at the last {@link recount}, as one string, to detect a change. */
   #owners: string | undefined;
 
   constructor(port: EraserPort) {
     this.#port = port;
-    port.log.blanksOf = (author) => [...this.#blanks.values()].filter((one) => one.author === author).length;
+    for (const key of port.saved.keys()) if (key.startsWith(BLANKS)) this.#blanks.set(key.slice(BLANKS.length), undefined);
+    port.log.blanksOf = (author) => [...this.#blanks.keys()].filter((id) => id.startsWith(author)).length;
   }
 
   /**
@@ -97,7 +102,7 @@ export class Eraser {
 
   /** Indexes the take-back of an entry that the log has stored. */
   stored(entry: Entry): void {
-    if (this.#blanks.size > 0) this.#blanks.delete(idOf(entry.author, entry.number));
+    if (this.#blanks.size > 0) this.#release(idOf(entry.author, entry.number));
     const takeBack = takeBackIn(entry);
     if (takeBack === undefined) return;
     this.#takeBacks.add(takeBack);
@@ -180,8 +185,8 @@ export class Eraser {
         if (takeBack !== undefined) this.#erase(entry, takeBack);
       }
     for (const [key, entry] of this.#blanks) {
-      const takeBack = index.covering(entry, members.members);
-      if (takeBack !== undefined && this.#blanks.delete(key)) this.#port.take(erased(entry, takeBack));
+      const takeBack = entry && index.covering(entry, members.members);
+      if (takeBack !== undefined && this.#release(key)) this.#port.take(erased(entry!, takeBack));
     }
   }
 
@@ -203,7 +208,17 @@ export class Eraser {
     const { author, number } = entry;
     const header = headerOf(entry.signed);
     if (header.length > MAX_TAKE_BACK_BYTES || !members.members.has(author) || log.get(author, number)) return;
-    keepNewest(this.#blanks.set(idOf(author, number), { ...entry, signed: header.slice() }), MAX_BLANKS);
+    const id = idOf(author, number);
+    this.#blanks.set(id, { ...entry, signed: header.slice() });
+    this.#port.save(BLANKS + id, true);
+    if (this.#blanks.size > MAX_BLANKS) this.#release(this.#blanks.keys().next().value!);
+  }
+
+  /** Forgets a blank entry. @returns whether it was held */
+  #release(id: string): boolean {
+    const wasHeld = this.#blanks.delete(id);
+    if (wasHeld) this.#port.save(BLANKS + id, undefined);
+    return wasHeld;
   }
 
   #erase(entry: Entry, takeBack: Entry): void {

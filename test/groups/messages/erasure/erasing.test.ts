@@ -299,6 +299,20 @@ test('more zeroed messages than a log has gaps do not give up an earlier message
   expect(numbersAt(cat, ann)).toEqual(numbersAt(ann, ann));
 });
 
+test('a restart while more zeroed messages wait than a log has gaps gives up no message', () => {
+  const [circle, ann, bob, cat] = circleOf('Ann', 'Bob', 'Cat');
+  cat.disconnect();
+  say(ann, 'late');
+  const messages = Array.from({ length: 160 }, (_, i) => say(ann, i));
+  for (const message of messages.filter((_, i) => i % 2 === 1)) takeBack(ann, message);
+  meetSilently(cat, bob);
+  give(bob, cat, ann, 161, ...messages.map((one, i) => (i % 2 === 1 ? zeroed(one) : one.signed)));
+  cat.restart();
+  circle.pass(30_000);
+  expect(numbersAt(cat, ann)).toEqual(numbersAt(ann, ann));
+  expect([...cat.saved.keys()].filter((key) => key.startsWith('blank/'))).toEqual([]);
+});
+
 test('a member cannot write as another one, or replay a message from another group', () => {
   const [, ann, mal, cat] = circleOf('Ann', 'Mal', 'Cat');
   cat.disconnect();
