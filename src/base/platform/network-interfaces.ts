@@ -64,6 +64,13 @@ function hasFirstHostAddress({ host, netmask, isIpv4 }: OwnAddress): boolean {
   return isIpv4 ? (ipv4ToNumber(host) & ~ipv4ToNumber(netmask)) === 1 : host.endsWith('::1');
 }
 
+/** Whether an IPv4 address is loopback, or in the subnet of one of this computer's interfaces. */
+export function isOnLink(ipv4: string): boolean {
+  const isInSubnet = ({ host, netmask, isIpv4 }: OwnAddress): boolean =>
+    isIpv4 && ((ipv4ToNumber(host) ^ ipv4ToNumber(ipv4)) & ipv4ToNumber(netmask)) === 0;
+  return ipv4.startsWith('127.') || ownAddresses().some(isInSubnet);
+}
+
 export function ipv4ToNumber(ipv4: string): number {
   return ipv4.split('.').reduce((number, part) => number * 256 + Number(part), 0);
 }

@@ -4,6 +4,7 @@
  */
 import type multicastDns from 'multicast-dns';
 import { HearsayError } from '../../base/errors.ts';
+import { isOnLink } from '../../base/platform/network-interfaces.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { SERVICE } from './dns-sd-record.ts';
 import type { Service } from './dns-sd-record.ts';
@@ -57,7 +58,9 @@ export class Mdns {
       });
       socket.on('response', ({ answers = [] }, { address }) => {
         const port = answers.find((answer) => answer.type === 'SRV' && answer.name.endsWith(SERVICE));
-        if (port?.type !== 'SRV') return;
+        // The node may dial the source of an announcement, and the socket also gets unicast packets from any network.
+        // So the source must be on the local link (RFC 6762, section 11).
+        if (port?.type !== 'SRV' || !isOnLink(address)) return;
         const text = answers.flatMap((answer) =>
           answer.type === 'TXT' && answer.name === port.name ? [answer.data].flat() : [],
         );

@@ -384,6 +384,8 @@ export class Peers {
 
   /**
    * Joins a topic through a member that LAN discovery found at this address. A failure is reported only as an event.
+   * The option `nearby` permits this dial, so neither `discover` nor the address guard applies. LAN discovery limits
+   * these dials itself, and accepts only hosts on the local link.
    */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {

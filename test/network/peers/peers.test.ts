@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { Host } from '../../../src/runtime/host/host.ts';
 import { topicOf } from '../../../src/runtime/host/open-broadcasts.ts';
 import { checkOptions } from '../../../src/node/options.ts';
@@ -41,11 +41,10 @@ class SlowHost extends Host {
 }
 
 /** Peers that have not been opened. */
-async function assemble() {
-  const memory = new MemoryNetwork();
+async function assemble(name = 'ann', memory = new MemoryNetwork(), discover = true) {
   const clock = new ManualClock(Date.now());
   const identity = createIdentity();
-  const options = await checkOptions({ dir: 'unused', listen: 'memory://ann' });
+  const options = await checkOptions({ dir: 'unused', listen: `memory://${name}`, discover });
   const store = { readMeta: async () => undefined, writeMeta: () => undefined } as unknown as Store;
   const { limits } = options;
   const host = new SlowHost({
@@ -64,7 +63,7 @@ async function assemble() {
   const network = new Peers({
     identity,
     config: options,
-    transports: [memory.transport('ann')],
+    transports: [memory.transport(name)],
     clock,
     store,
     random: seededRandom(1),
@@ -144,4 +143,22 @@ test('watches of overlays wait for their code, and one that ended meanwhile join
   expect(network.overlays.topics.map(({ topic }) => topic)).toEqual([topicOf('hearsay', 'third')]);
   network.leave();
   await network.close();
+});
+
+test('a node with `discover: false` still dials a member that LAN discovery found', async () => {
+  const memory = new MemoryNetwork();
+  const [ann, bob] = [await assemble('ann', memory, false), await assemble('bob', memory)];
+  for (const { network } of [ann, bob]) {
+    await network.open();
+    await network.start();
+    closing.push(async () => {
+      network.leave();
+      await network.close();
+    });
+  }
+  const joined = new Promise((resolve) => {
+    jest.spyOn(ann.network.overlays, 'memberAt').mockImplementation((_topic, peer) => resolve(peer));
+  });
+  ann.network.visit('a'.repeat(64), 'memory://bob');
+  expect(await joined).toBe(bob.identity.id);
 });

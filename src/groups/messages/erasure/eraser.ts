@@ -68,7 +68,8 @@ export class Eraser {
 
   constructor(port: EraserPort) {
     this.#port = port;
-    for (const key of port.saved.keys()) if (key.startsWith(BLANKS)) this.#blanks.set(key.slice(BLANKS.length), undefined);
+    for (const key of port.saved.keys())
+      if (key.startsWith(BLANKS)) this.#blanks.set(key.slice(BLANKS.length), undefined);
     port.log.blanksOf = (author) => [...this.#blanks.keys()].filter((id) => id.startsWith(author)).length;
   }
 
