@@ -1,6 +1,6 @@
 /**
- * One run of a wrapped agent among friends: translates the host's events into inputs of the gossip core, and calls the
- * inner agent's handlers. It is synchronous.
+ * Runs a wrapped agent that gossips among friends, from its start until it stops or restarts: translates the host's
+ * events into inputs of the gossip core, and calls the inner agent's handlers. It is synchronous.
  */
 import { forget, refuse, save } from '../base/agent.ts';
 import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../base/agent.ts';
@@ -51,8 +51,8 @@ type Fact = Extract<Sign, { type: 'fact' }>;
 const NO_EFFECTS: readonly Effect[] = [];
 const CHOSEN: Effect = { type: 'report', report: { type: 'chosen' } };
 /**
- * The most ids of just-published rumors in `GossipRun.#published` (our choice: scanning this many ids takes less time
- * than a lookup in the seen-set).
+ * The most ids of just-published rumors that are kept in a list, against which a received rumor is checked in place of
+ * a second lookup in the seen-set (our choice: scanning this many ids takes less time than that lookup).
  */
 const MAX_PUBLISHED = 16;
 
@@ -63,18 +63,25 @@ export class GossipRun {
   readonly #intake: RumorValidator;
   readonly #unreadableHeld: readonly string[];
   /**
-   * A token that lets {@link receive} skip a second lookup in the seen-set. A rumor that was new on arrival is still
-   * new if this token has not changed since, unless this node published it meanwhile (`#published`). Every input of the
-   * gossip core replaces the token, except a received rumor and a publication that fits into `#published`.
+   * A token that spares {@link receive} a second lookup in the seen-set. A received rumor is looked up when it arrives,
+   * and notes the current token. If the token is the same at delivery, the rumor is still new, unless its id is in
+   * `#published`, the short list of rumors that this node has published under this token. Every input of the gossip
+   * core replaces the token, except a received rumor and a publication that fits into that list.
    */
   #since: object = {};
   #published: RumorId[] = [];
   readonly #choices: ConfigChoices;
-  /** The effects that save config choices which the user's other devices made while the app did not run. */
+  /**
+   * The effects that save the changes to the gossip config which the user made on other devices while the app was not
+   * running here.
+   */
   readonly #followed: readonly Effect[];
   /** The bowl of `onInit`. In that event, `configure` sets defaults and does not count as the user's choice. */
   #firstBowl: Bowl | undefined;
-  /** The warnings of `bowl.trust` that were last reported, by name and peer, so that none is repeated. */
+  /**
+   * The warnings last reported to the app that another of the user's devices may trust more people than this one. Each
+   * is identified by its name and peer, so that none is reported twice.
+   */
   #warned: readonly string[] = [];
 
   constructor(inner: Agent, code: StaticSettings, bowl: Bowl) {
@@ -213,8 +220,9 @@ export class GossipRun {
       this.#step({ type: 'RumorHeard', id, from, hops, verdict, bytes: size, body }, now);
     if (!isNew) return step(bowl);
     if (verdict.type !== 'unknown') return this.#deliver(id, body.shown, hops, bowl, step);
-    // The rumor's mark or kind is unknown, so this event saves it for a later version of the app (quarantine). A rumor
-    // of an unknown mark is delivered in a separate event, so that a handler that throws cannot undo the save.
+    // The rumor's mark or format version is unknown, so this event saves it for a later version of the app
+    // (quarantine). A rumor of an unknown mark is delivered in a separate event, so that a handler that throws cannot
+    // undo the save.
     const delivery: Effect = {
       type: 'deliver',
       wire: RUMORS_PATH,
@@ -249,7 +257,8 @@ export class GossipRun {
     const effects = bowl.check(given);
     const routed = routeEffects(effects, this.#settings, this.config, bowl, serving);
     const refusal = effects.find(isRefusal);
-    // A refusal drops all other effects, so the gossip core must not see them.
+    // If the handler refuses the poke or watch, all its other effects are dropped, so the gossip core must not see
+    // them.
     if (refusal !== undefined) return [refusal];
     const ahead = own?.(bowl) ?? [];
     if (ahead.some(isRefusal)) return ahead;
@@ -330,8 +339,8 @@ export class GossipRun {
     own: (bowl: Bowl) => readonly Effect[],
     replayed = false,
   ): Effects {
-    // Check again whether the author is blocked: the user may have blocked them while the rumor waited in the queue, in
-    // quarantine or for a proxy.
+    // Check again whether the author is blocked. The user may have blocked them since the rumor arrived, while it
+    // waited for the agent, was set aside as unreadable, or was held for proxy passing.
     if (by !== undefined && bowl.trust?.isBlocked(by) === true) return own(bowl);
     // If no linked devices are known for a pal, the pal's peer id also serves as the id of the person.
     const person = by && (bowl.trust?.personOf?.(by) ?? (this.#core.isTarget(by) ? by : undefined));
@@ -359,7 +368,7 @@ export class GossipRun {
 
   /**
    * Delivers a rumor that was set aside as unknown (quarantined), and that this version of the app can read. The agent
-   * may have received it before as `gossip-unknown`.
+   * may have received it before in undecoded form, under the mark `gossip-unknown`.
    */
   #deliverQuarantined(id: RumorId, bowl: Bowl): Effects {
     const entry = readEntry(id, bowl.saved.get(QUARANTINE_KEYS.of(id)), bowl.limits.maxPayloadBytes);
@@ -399,7 +408,10 @@ export class GossipRun {
     return update && this.#step({ type: 'NeighborChanged', ...update }, bowl);
   }
 
-  /** Delivers the quarantined rumors that an updated app can now read, and deletes corrupt entries. */
+  /**
+   * Delivers the rumors that an earlier version of the app set aside as unreadable (quarantined) and that this version
+   * can read. Also deletes the saved ones that are corrupt.
+   */
   #readAgain(bowl: Bowl): readonly Effect[] {
     const { rumors, unreadable } = this.#intake.readable(bowl);
     const deliveries = rumors.map(({ id, from }): Effect => ({

@@ -27,7 +27,10 @@ interface CountEffect {
   readonly report: CountReport;
 }
 
-/** Preallocated reports that only count a rumor, used while nobody reads the app's rumor streams. */
+/**
+ * Preallocated effects that only tell the host to count a published, received or forwarded rumor. They replace the full
+ * report of a rumor while nobody subscribes to the app's streams of rumors.
+ */
 export const COUNTED: Readonly<Record<CountReport['what'], CountEffect>> = {
   published: counted('published'),
   received: counted('received'),
@@ -91,7 +94,10 @@ type RumorEffect = Extract<
   { type: 'Relay' | 'Remember' | 'Publish' | 'Answer' | 'Deliver' | 'ReportConfig' | 'ReportPublished' | 'Notice' }
 >;
 
-/** Translates the effects that only wrappers may return to the host. */
+/**
+ * Translates the gossip core's effects on rumors, such as publishing or delivering one, into host effects that only a
+ * wrapper may return, and an ordinary agent may not.
+ */
 function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effect {
   switch (effect.type) {
     case 'Relay': {

@@ -1,6 +1,7 @@
 /**
- * The single point of validation for rumors from peers (test/rules.md#one-way-in), whether they come over a link, as a
- * poke, or out of quarantine.
+ * The single point of validation for rumors from peers (test/rules.md#one-way-in), whether they come over a link, in a
+ * poke that asks this node to be their proxy, or from disk, where an earlier version of the app set them aside as
+ * unreadable.
  */
 import type { Bowl, RawRumor, ReadRumor, Report } from '../../base/agent.ts';
 import { isHalfOf } from '../../base/ids.ts';
@@ -29,8 +30,8 @@ export interface ReceivedRumor extends ReadRumor {
    */
   readonly had: boolean;
   /**
-   * If the rumor was new on arrival, the token `GossipRun.#since` at that time. While that token is current, delivery
-   * needs no second lookup in the seen-set.
+   * Set if the rumor was new when it arrived: a token that `GossipRun` replaces at events that may make the rumor
+   * known. If the token is still the same at delivery, no second lookup in the seen-set is needed.
    */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
@@ -55,7 +56,8 @@ export class RumorValidator {
 
   /**
    * Validates a rumor inside a frame, which is overwritten after this call.
-   * @param newSince see {@link ReceivedRumor}
+   * @param newSince if the rumor is new, a token by which its delivery can tell that it is still new without a second
+   *   lookup in the seen-set
    */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
@@ -131,7 +133,7 @@ export class RumorValidator {
 
   /**
    * Decodes a rumor's data for the agent.
-   * @param rumor one that {@link readable} listed
+   * @param rumor a rumor that was set aside as unknown, and that this version of the app can read
    */
   show(rumor: WireRumor): ShownData {
     return readBody(this.#marks, rumor, this.#agent).shown;
