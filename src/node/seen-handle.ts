@@ -11,7 +11,7 @@ export interface SeenHandle {
   /** A cold Observable of the seen-set's entries on disk, oldest first, each rumor id once. */
   replay(): Observable<SeenEntry>;
   /**
-   * Adds entries, which count as seen now. Resolves with their number once they are on disk.
+   * Adds rumor ids to the seen-set, dated now. Resolves with their count once they are on disk.
    * @throws HearsayError `HEARSAY_BAD_DATA` for an invalid entry, `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`; and any
    *   error of the stream
    */
