@@ -36,13 +36,18 @@ export interface AddressBookOptions {
   readonly maxTopicRecords: number;
   /** Whether the user added this peer. A peer that merely added the user does not count, since anybody can. */
   isPal(peer: PeerId): boolean;
-  /** Whether this node may dial the address when it comes from a peer that is no pal. The dial guard decides. */
+  /**
+   * Whether this node may dial the address when it comes from a peer that is no pal. See untrusted-address-guard.ts.
+   */
   allows(address: string): boolean;
 }
 
 interface KnownRecord {
   readonly bytes: Uint8Array;
-  /** The time by which the record has expired. For a saved record this is an upper bound that needs no verification. */
+  /**
+   * The time by which the address record has expired. For a record from disk this is a saved upper bound, so that it
+   * can be used before the record's signature is verified.
+   */
   readonly untilMs: number;
   /** The verified record, or `undefined` if the saved bytes turn out to be invalid or expired. */
   readonly read: AddressRecord | undefined;

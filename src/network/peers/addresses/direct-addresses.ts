@@ -33,7 +33,10 @@ export class DirectAddresses {
   #direct: readonly string[] = [];
   #isSettled = false;
 
-  /** @param changed called when the direct addresses change, after {@link settle} */
+  /**
+   * Creates the set of direct addresses, which is empty until `listen` is called.
+   * @param changed called when the direct addresses change, once {@link settle} has started the reporting
+   */
   constructor(config: DirectAddressesConfig, changed: () => void) {
     this.#config = config;
     this.#changed = changed;
@@ -48,7 +51,10 @@ export class DirectAddresses {
     return this.#listening;
   }
 
-  /** @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED` */
+  /**
+   * Opens the node's listeners, and works out the addresses at which others can dial them.
+   * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
+   */
   async listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
     // A page skips the default listener, because it cannot listen for WebSockets.
@@ -69,7 +75,8 @@ export class DirectAddresses {
         listening[place] = now;
         this.refresh();
       };
-      // Pals may dial this address at once and ask for a reservation, so it is recorded before the next listener opens.
+      // Record each listening address as soon as it opens, without waiting for the others: pals may dial it at once and
+      // ask for a relay reservation.
       listening.push(
         await (listen.length === 1 ? listenAt(links, store, address, moved) : links.listen(address, moved)),
       );
