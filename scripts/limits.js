@@ -151,7 +151,7 @@ const ELSEWHERE = {
     'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
     'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
-    'Keepers of departed members that a device still has to read': 'groups/keepers/client/former-keepers.ts MAX_FORMER',
+    'Keepers of departed members that a device still has to read': 'groups/keepers/client/former-keepers.ts MAX_ANNOUNCED',
     "Members that hold a device's documents without opening them":
       'groups/keepers/client/keeper-selection.ts MAX_MEMBERS',
     'Documents of other members that a device holds without opening them':

@@ -7,6 +7,8 @@ import type { PeerId } from '../../../base/ids.ts';
 
 /** The prefix of the keys under which the group's shared map has keepers' addresses. A keeper's id follows it. */
 export const ANNOUNCED_KEEPERS = 'keeper/';
+/** The most announced keepers in use, which are friends of other members (our choice: twice a group's keepers). */
+export const MAX_ANNOUNCED = 8;
 /** The most addresses of one keeper: as many as a node announces. */
 const MAX_ADDRESSES = 8;
 /** The longest address that is accepted: longer than any in use. */

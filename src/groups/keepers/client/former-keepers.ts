@@ -5,6 +5,8 @@
  * there. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { UNUSED_STORE_MS } from '../server/wire.ts';
+import { MAX_ANNOUNCED } from './announced-keepers.ts';
 
 type Addresses = readonly string[];
 type Former = readonly [keeper: PeerId, addresses: Addresses, sinceMs: number];
@@ -16,18 +18,11 @@ export interface FormerKeepersPort {
 }
 
 const KEY = 'keeper-former';
-/** The most keepers of departed members that are tracked. It equals the most announced keepers that a device uses. */
-const MAX_FORMER = 8;
-/**
- * How long this device tries to reach the keeper of a departed member, in ms: as long as a keeper retains an unused
- * store.
- */
-const LIFE_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 export class FormerKeepers {
   readonly #port: FormerKeepersPort;
   #all: readonly Former[];
-  /** The keepers that the group's shared map named at the last {@link beside}. */
+  /** The keepers that the group's shared map named at the last {@link update}. */
   #named: ReadonlyMap<PeerId, Addresses> = new Map();
 
   constructor(port: FormerKeepersPort) {
@@ -40,15 +35,17 @@ export class FormerKeepers {
   }
 
   /**
-   * Notes the keepers that the group's shared map no longer names.
+   * Notes the keepers that the group's shared map no longer names. Each is tracked for as long as a keeper retains an
+   * unused store.
    * @param named the keepers that the map names now
    * @returns the named keepers, and then the former ones
    */
-  beside(named: ReadonlyMap<PeerId, Addresses>): readonly (readonly [PeerId, Addresses])[] {
+  update(named: ReadonlyMap<PeerId, Addresses>): readonly (readonly [PeerId, Addresses])[] {
     const nowMs = this.#port.now();
     const known = [...this.#all, ...[...this.#named].map(([id, addresses]): Former => [id, addresses, nowMs])];
     this.#named = named;
-    this.#set(known.filter(([id, , sinceMs]) => !named.has(id) && nowMs < sinceMs + LIFE_MS).slice(-MAX_FORMER));
+    const former = known.filter(([id, , sinceMs]) => !named.has(id) && nowMs < sinceMs + UNUSED_STORE_MS);
+    this.#set(former.slice(-MAX_ANNOUNCED));
     return [...named, ...this.#all.map(([id, addresses]) => [id, addresses] as const)];
   }
 

@@ -18,6 +18,7 @@ import { UNREDACTED } from '../../core/saved-group.ts';
 import type { Keyring } from '../../keys/group-crypto.ts';
 import type { ChainCursor } from './remote-store-state.ts';
 import type { Replica, AntiEntropy } from '../../sync/anti-entropy.ts';
+import { MAX_ANNOUNCED } from './announced-keepers.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
 
 /** A request of `KeeperSync` about one encrypted store. */
@@ -79,8 +80,6 @@ const CURSORS = 'keeper/';
 const NOBODY = '0'.repeat(64) as PeerId;
 /** The most friends that are asked to be keepers for a group (our choice). */
 const MAX_ASKED = 16;
-/** The most announced keepers in use, which are friends of other members (our choice: twice a group's keepers). */
-const MAX_ANNOUNCED = 8;
 /**
  * The most members that are asked to store app replicas, such as documents, which they do not have open themselves (our
  * choice: a household).
@@ -347,7 +346,7 @@ export class KeeperSelection {
   /** The announced and former keepers that are no friends of this user. It requests links to them. */
   #findAnnounced(): readonly PeerId[] {
     const { announced, outcome } = this.#port;
-    const all = this.#former?.beside(announced.all) ?? [...announced.all];
+    const all = this.#former?.update(announced.all) ?? [...announced.all];
     const others = all.filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
     return others.slice(0, MAX_ANNOUNCED).map(([keeper, addresses]) => {
       const text = addresses.join();

@@ -25,8 +25,7 @@ import {
   PUT,
   RELEASE,
   REPLACE,
-  TOOK,
-} from './wire.ts';
+  TOOK, UNUSED_STORE_MS } from './wire.ts';
 import type { KeeperUsage, MailboxItem, Post, Put, Replacement, KeeperStoreState } from './wire.ts';
 
 /** The storage for data that a keeper holds for others, separate from the node's own data. */
@@ -52,14 +51,12 @@ export interface KeeperPort {
 }
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** How long an unused store is retained (our choice: a month's holidays). */
-const MONTH_MS: number = 30 * DAY_MS;
 export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   maxBytes: 32 * 2 ** 20,
   maxShelves: 1_000,
   // A store's state, which lists all its chains, must fit one payload.
   maxChains: 512,
-  unusedMs: MONTH_MS,
+  unusedMs: UNUSED_STORE_MS,
   replacedMs: DAY_MS,
 });
 /** With these limits, mailboxes take at most 16 MiB, and usually a tenth of that. */

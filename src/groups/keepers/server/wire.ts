@@ -49,6 +49,8 @@ export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
  */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
 export const MAX_MAILBOX_ITEM_BYTES = 4_096;
+/** How long a keeper retains an unused store, in ms (our choice: a month's holidays). */
+export const UNUSED_STORE_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 /** The state that a keeper reports for a chain. */
 export type ChainState = readonly [
