@@ -150,8 +150,11 @@ const ELSEWHERE = {
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
     'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
     'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
+    'Stores from before key rotations that a device still has to read':
+      'groups/keepers/client/retired-stores.ts MAX_RETIRED',
     'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
-    'Keepers of departed members that a device still has to read': 'groups/keepers/client/former-keepers.ts MAX_ANNOUNCED',
+    'Keepers of departed members that a device still has to read':
+      'groups/keepers/client/former-keepers.ts MAX_ANNOUNCED',
     "Members that hold a device's documents without opening them":
       'groups/keepers/client/keeper-selection.ts MAX_MEMBERS',
     'Documents of other members that a device holds without opening them':

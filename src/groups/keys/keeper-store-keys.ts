@@ -20,8 +20,11 @@ const USE: Uint8Array = encoder.encode('keeper');
  *   store at a member
  */
 export function storeKeysAt(keeper: PeerId, secret: Uint8Array): KeeperStoreKeys {
-  const key = keyFor('shelf', secret, keeper);
-  return { id: nameOf(key, 16), chain: (name) => chainWith(keyFor('chain', key, name)) };
+  return storeWith(keyFor('shelf', secret, keeper));
+}
+
+export function storeWith(key: Uint8Array): KeeperStoreKeys {
+  return { id: nameOf(key, 16), key, chain: (name) => chainWith(keyFor('chain', key, name)) };
 }
 
 export function chainWith(key: Uint8Array): ChainKeys {

@@ -1,7 +1,7 @@
 /** Members who only meet at a keeper get new secrets by letters. */
 import { expect, test } from '@jest/globals';
 import { admitOffline } from '../../../src/groups/devices/backup/offline-admission.ts';
-import { Cat } from '../support/cat.ts';
+import { CAT, Cat } from '../support/cat.ts';
 import { LaterCircle, Member, NOW } from '../support/circle.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -43,6 +43,22 @@ test('a letter with a secret also brings the removal behind it, and no letter go
   expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id]);
   bob.act((core) => core.membership.receiveSealedBox(cat.letters[0]!.bytes));
   expect(bob.people.filter(({ isIn }) => isIn).map(({ name }) => name)).toEqual(['Ann', 'Bob']);
+});
+
+test('a member who restarts right after getting a new secret still reads the store of the former key', () => {
+  const { cat, members } = apart('Ann', 'Bob', 'Dan');
+  const [ann, bob, dan] = members as [Member, Member, Member];
+  cat.visit(ann, (core) => core.append({ data: 'before' }));
+  cat.visit(ann, (core) => core.remove([dan.identity.id]));
+  cat.visit(ann, (core) => core.append({ data: 'after' }));
+  bob.act((core) => core.keepers.befriend([CAT]));
+  bob.act((core) => core.membership.receiveSealedBox(cat.letters[0]!.bytes));
+  expect(bob.texts).toEqual([]);
+  cat.visit(bob, (core) => core.tick());
+  bob.act((core) => core.keepers.run((keeperSync) => keeperSync.tick(bob.nowMs)));
+  cat.serve(bob);
+  expect(bob.texts).toEqual(['before', 'after']);
+  expect(bob.saved.has('keeper-retired')).toBe(false);
 });
 
 test('a letter that nobody of the group wrote changes nothing', () => {

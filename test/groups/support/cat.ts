@@ -9,7 +9,7 @@ import { KeeperNetwork, HonestKeeper } from '../../../src/tools/sim/keepers/keep
 import type { KeeperCodec } from '../../../src/tools/sim/keepers/keeper-network.ts';
 import type { Member } from './circle.ts';
 
-const CAT = 'c'.repeat(64) as PeerId;
+export const CAT = 'c'.repeat(64) as PeerId;
 
 export class Cat {
   readonly #shelves = new HonestKeeper(new KeeperNetwork({ hashOf: hashOfItem } as KeeperCodec), CAT);

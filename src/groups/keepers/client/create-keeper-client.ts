@@ -8,6 +8,7 @@ import type { GroupKeepersPort, KeeperRequest } from './keeper-selection.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor } from './remote-store-state.ts';
+import { RetiredStores } from './retired-stores.ts';
 
 /** The keeper client's access to the state of `KeeperSelection`. */
 export interface SelectionPort {
@@ -61,6 +62,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     : undefined;
   const syncPort: KeeperSyncPort = {
     our: port.our,
+    retired: new RetiredStores({ saved: port.saved, save }),
     isInside,
     mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
     isFormer: (keeper) => former.has(keeper) && !isInside(keeper) && !isFriend(keeper),

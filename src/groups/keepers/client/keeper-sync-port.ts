@@ -2,9 +2,12 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { Put } from '../server/wire.ts';
 import type { ChainCursor, KeeperStoreKeys, Upload } from './remote-store-state.ts';
+import type { RetiredStores } from './retired-stores.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;
+  /** Saves the stores from before a key rotation until they are read. */
+  readonly retired?: RetiredStores;
   /** Whether the keeper is a member of the group. Then its store stays the same across key rotations. */
   isInside(keeper: PeerId): boolean;
   /** Whether this device may create a store at the keeper. */

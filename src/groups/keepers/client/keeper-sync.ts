@@ -173,6 +173,7 @@ export class KeeperSync {
 
   /** Sets the friends and members to use as keepers, best first. Call it again after a key rotation. */
   use(keepers: readonly PeerId[], nowMs: number): void {
+    for (const keeper of keepers) if (!this.#keepers.includes(keeper)) this.#resume(keeper);
     this.#keepers = keepers;
     this.#follow(nowMs);
   }
@@ -266,7 +267,8 @@ export class KeeperSync {
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
     for (const chain of [...store.chains.values()]) {
-      if (chain.read[0] > stateOf(store, chain)[0]) this.#accuse(store, chain, 'lost', nowMs);
+      // A keeper may delete a store from before a key rotation, which is no fault.
+      if (!store.isOld && chain.read[0] > stateOf(store, chain)[0]) this.#accuse(store, chain, 'lost', nowMs);
       chain.isUrgent ||= isFresh;
       if (isFresh || chain.sealed.id in chains) this.#advance(store, chain, nowMs);
     }
@@ -366,6 +368,14 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
+  /** Subscribes again to the keeper's unread stores from before a key rotation, as after a restart. */
+  #resume(keeper: PeerId): void {
+    for (const sealed of this.#port.retired?.at(keeper) ?? []) {
+      this.#stores.set(sealed.id, { ...remoteStoreOf(keeper, sealed, false), isOld: true });
+      this.#port.follow(keeper, sealed.id);
+    }
+  }
+
   #follow(nowMs: number): void {
     const now = new Map<string, RemoteStore>();
     for (const keeper of this.#keepers) {
@@ -379,6 +389,7 @@ export class KeeperSync {
       else if (!store.isOld) this.#retire(store, nowMs);
     }
     for (const [id, store] of now) {
+      this.#port.retired?.delete(id);
       if (this.#stores.has(id)) continue;
       this.#stores.set(id, store);
       this.#port.follow(store.keeper, id);
@@ -392,10 +403,13 @@ export class KeeperSync {
   /** Closes a store after a key rotation, so that a device without the new secret cannot change it. */
   #retire(store: RemoteStore, nowMs: number): void {
     Object.assign(store, { isOld: true, idle: 0 });
+    this.#port.retired?.add(store.keeper, store.sealed);
     if (store.states !== undefined) this.#port.close(store.keeper, store.sealed.id);
     for (const chain of store.chains.values()) this.#advance(store, chain, nowMs);
     const old = [...this.#stores.values()].filter(({ keeper, isOld }) => isOld && keeper === store.keeper);
-    if (old.length > MAX_OLD) this.#leave(old[0]!);
+    if (old.length <= MAX_OLD) return;
+    this.#port.retired?.delete(old[0]!.sealed.id);
+    this.#leave(old[0]!);
   }
 
   /**
@@ -408,6 +422,7 @@ export class KeeperSync {
     const isRead = store.states !== undefined && chains.every((chain) => isFinished(store, chain));
     if (!isRead && store.idle <= MAX_OLD_IDLE) return;
     const next = this.#successorOf(store);
+    this.#port.retired?.delete(store.sealed.id);
     this.#leave(store);
     if (next === undefined) return;
     for (const chain of chains) if (isFinished(store, chain)) next.before.set(chain.name, chain.summary);

@@ -18,6 +18,8 @@ export const WELL_MS: number = 60 * 60 * 1000;
 export interface KeeperStoreKeys {
   /** The store's id, in 32 hex digits. It is a capability: any peer that knows it may use the store. */
   readonly id: string;
+  /** The secret from which the id and the keys of all chains are derived. */
+  readonly key: Uint8Array;
   chain(name: string): ChainKeys;
 }
 

@@ -25,7 +25,9 @@ import {
   PUT,
   RELEASE,
   REPLACE,
-  TOOK, UNUSED_STORE_MS } from './wire.ts';
+  TOOK,
+  UNUSED_STORE_MS,
+} from './wire.ts';
 import type { KeeperUsage, MailboxItem, Post, Put, Replacement, KeeperStoreState } from './wire.ts';
 
 /** The storage for data that a keeper holds for others, separate from the node's own data. */

@@ -34,7 +34,7 @@ function sorted(value: unknown): unknown {
 }
 
 function shelfOf(keeper: PeerId): KeeperStoreKeys {
-  return { id: keeper.slice(-32), chain: chainOf };
+  return { id: keeper.slice(-32), key: new Uint8Array(0), chain: chainOf };
 }
 
 function chainOf(name: string): ChainKeys {
