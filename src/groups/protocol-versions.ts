@@ -42,7 +42,7 @@ export interface GroupProtocol {
    * the tag asks its user to update.
    */
   readonly invitePurpose: 'group' | 'group-v3' | undefined;
-  /** True if `renew` upgrades a group of this version. */
+  /** True if a group of this version (v1) is upgraded by a message with a fixed text, which `group.renew` sends. */
   readonly isSuperseded: boolean;
   /** True if an `upgrade` statement upgrades a group of this version to the newest one. */
   readonly isUpgradable: boolean;

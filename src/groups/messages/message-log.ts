@@ -19,8 +19,8 @@ export interface MessageChange {
   /** The hash of the target message, or a prefix of that hash. */
   readonly hash?: string;
   /**
-   * The `origin` of the target message, if that is a copy, so that the change applies to the other copies, too. Since
-   * group protocol v3.
+   * If the target message is a re-signed copy, its reference to the original, so that the change applies to all other
+   * copies of that original, too. Since group protocol v3.
    */
   readonly origin?: string;
 }
@@ -100,8 +100,8 @@ export interface Entry extends MessageFields {
   /** The link of the hash chain: the hash of the author's previous message in hex, or "" if the author had none. */
   readonly link: string;
   /**
-   * The signed bytes of the author's previous message, if their hash is already known to be {@link link}. It saves
-   * hashing them again, and is never stored.
+   * The signed bytes of the author's previous message, if verification has already shown that this entry's hash link
+   * names them. The field saves hashing them again, and is never stored.
    */
   follows?: Uint8Array | undefined;
   /** The message as its author signed it. */
@@ -141,7 +141,10 @@ interface StoredLine extends Line {
   bytes: number;
 }
 
-/** A log's summary as plain data. For each author: floor, high, and then the first and last number of each gap. */
+/**
+ * A message log's summary as plain data. Each author has a list of sequence numbers: the last one pruned, the highest
+ * one known, and then the first and last of each gap.
+ */
 export type VersionVector = Readonly<Record<string, readonly number[]>>;
 
 /**
@@ -285,8 +288,9 @@ export class MessageLog {
 
   /**
    * Restores an author's saved entries, and decodes as few as it can. Call {@link restoreFloor} first.
-   * @param entries sorted by number. The caller guarantees that all entries of each undecoded block count
-   * @param isApp set for an author who has written app entries
+   * @param entries single entries and undecoded storage blocks, sorted by number. The caller guarantees that no entry
+   *   in such a block was invalidated by a removal of the author
+   * @param isApp recognises app entries. Set only for an author who has written some
    */
   restore(
     author: PeerId,
@@ -305,8 +309,8 @@ export class MessageLog {
       const isBlock = 'open' in entry;
       const isChat = !isBlock && isApp?.(entry) !== true;
       const end = isBlock ? number + BLOCK - 1 : number;
-      // An entry right after a stored app entry has that entry as its `previousApp`. So it cannot reveal a missing app
-      // entry, and need not be decoded.
+      // Each entry names its author's previous app entry, which reveals missing ones. An entry right after a stored app
+      // entry can only name that one, so it need not be decoded.
       if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
       if (isBlock) blocks.push(entry);
       else if (!isChat) apps.push(entry);
@@ -426,7 +430,10 @@ export class MessageLog {
     );
   }
 
-  /** One author's line of the {@link summary}, with all its gaps, however many the other authors have. */
+  /**
+   * The element of the version vector for one author. It has all the author's gaps, while the full vector limits the
+   * gaps of all authors together.
+   */
   lineOf(author: PeerId): readonly number[] | undefined {
     const line = this.#lines.get(author);
     return line && summaryOf(line, line.gaps, MAX_GAPS);
@@ -496,8 +503,8 @@ export class MessageLog {
 }
 
 /**
- * Encodes one author's line of a version vector with its first `count` gaps. If there are more, the encoded `high`
- * stops before the next gap.
+ * Encodes one author's element of a version vector, with at most `count` gaps. If there are more, the highest sequence
+ * number that it reports is the last one before the first omitted gap.
  */
 function summaryOf({ floor, high }: Line, gaps: readonly Range[], count: number): readonly number[] {
   return [floor, (gaps[count]?.[0] ?? high + 1) - 1, ...gaps.slice(0, count).flat()];
@@ -512,7 +519,10 @@ export function floorKey(author: PeerId): string {
   return `floor/${author}`;
 }
 
-/** The size of an entry. Reading `signed` would decode a saved entry, so `size` comes first. */
+/**
+ * The size of an entry in bytes. The recorded size is preferred, since accessing the signed bytes of an entry from disk
+ * would decode it.
+ */
 function bytesOf(entry: Entry): number {
   return entry.size ?? entry.signed.length;
 }

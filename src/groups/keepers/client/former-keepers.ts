@@ -22,7 +22,10 @@ const KEY = 'keeper-former';
 export class FormerKeepers {
   readonly #port: FormerKeepersPort;
   #all: readonly Former[];
-  /** The keepers that the group's shared map named at the last {@link update}. */
+  /**
+   * The keepers that the group's shared map listed when it was last checked, to notice those that have vanished from
+   * it.
+   */
   #named: ReadonlyMap<PeerId, Addresses> = new Map();
 
   constructor(port: FormerKeepersPort) {
@@ -49,7 +52,7 @@ export class FormerKeepers {
     return [...named, ...this.#all.map(([id, addresses]) => [id, addresses] as const)];
   }
 
-  /** Drops a former keeper whose stores are read to their end. */
+  /** Stops tracking a keeper that only a departed member had announced, once its stores have been read to their end. */
   forget(keeper: PeerId): void {
     this.#set(this.#all.filter(([id]) => id !== keeper));
   }

@@ -37,7 +37,7 @@ export type StoreRequest =
 
 /** A request to a keeper. The shell sends it once the event is on disk. */
 export type KeeperRequest =
-  /** Passes on the addresses that members have announced for a keeper that is no friend of this user. */
+  /** Gives connection management the addresses that members have announced for a keeper, so that it can dial it. */
   | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
   | StoreRequest
   | { readonly type: 'drop'; readonly keeper: PeerId; readonly shelf: string }
@@ -112,15 +112,18 @@ export class KeeperSelection {
   isReading = false;
   readonly #mail: MailboxKeyDistribution;
   /**
-   * The keepers' ids and the secrets' hashes as one string, from when key distribution was last told of the keepers'
-   * stores. It detects a change of either.
+   * The keepers' ids and the epoch secrets' hashes, joined into one string to detect a change of either. After a
+   * change, the mailbox key distribution is given the id of the group's current store at each keeper.
    */
   #notedStores = '';
-  /** The list of keepers that was last reported to the handle, as JSON. */
+  /** The list of keepers that was last reported to the app, as JSON, so that only changes are reported. */
   #reported = '[]';
-  /** The addresses of each announced keeper that the last `find` request had. */
+  /**
+   * For each keeper that members have announced, the addresses that were last passed on for dialling, so that only
+   * changes are passed on.
+   */
   readonly #found = new Map<PeerId, string>();
-  /** The reasons for a {@link review} that has yet to run. */
+  /** The pending reasons to choose the group's keepers anew. */
   readonly #due = new Set<ReviewReason>();
 
   constructor(port: GroupKeepersPort) {
@@ -154,8 +157,9 @@ export class KeeperSelection {
   }
 
   /**
-   * Starts the keeper client. No keeper is asked before this call and a {@link review}.
-   * @param code loaded on demand in a page
+   * Starts the keeper client. No keeper is contacted before this call, nor before {@link review} has chosen the
+   * keepers.
+   * @param code the client's classes, which a page loads on demand
    */
   attach(code: Pick<typeof KeeperCode, 'createKeeperClient'>): void {
     if (this.#sync !== undefined) return;
@@ -197,7 +201,7 @@ export class KeeperSelection {
     else this.#uploads.erased(author, number);
   }
 
-  /** Notes the result of a `redact` request. */
+  /** Notes the result of an attempt to erase taken-back content from this device's uploads at a keeper. */
   redacted(job: Redaction, how: Redacted): void {
     this.run(() => this.#uploads?.redacted(job, how));
   }
@@ -207,7 +211,10 @@ export class KeeperSelection {
     return this.#port.ring.storeAtKeeper(keeper)?.id;
   }
 
-  /** Call it when the group is left. It deletes the store that this device hosts for members, and requests a purge. */
+  /**
+   * Deletes the encrypted store that this device hosts for members, and asks the database to remove all deleted values
+   * from its files. Call it when this device has left the group.
+   */
   wipe(): void {
     const { our, ring, outcome } = this.#port;
     outcome().isErasure = true;
@@ -238,8 +245,9 @@ export class KeeperSelection {
   }
 
   /**
-   * The keepers as the app sees them. `hasAll` waits for this device's mailbox items, without which members cannot find
-   * the keeper's new store after a key rotation, and for a running redaction.
+   * The keepers as the app sees them. A keeper's `hasAll` stays false while taken-back content is being erased there,
+   * and until the keeper has this device's mailbox items, without which members cannot find the keeper's new store
+   * after a key rotation.
    */
   get #keepers(): readonly Keeper[] {
     return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
@@ -272,7 +280,8 @@ export class KeeperSelection {
   /** Answers a member's mailbox item, if it needs an answer. @param item its content, which must be merged already */
   answer(item: readonly Uint8Array[]): void {
     this.#mail.answer(item);
-    // The answer is sent now, since the user may close the app before the next tick.
+    // An empty action flushes the outbox, so the reply to the mailbox item leaves now: the user may close the app
+    // before the next timer tick.
     this.run(() => undefined);
   }
 
@@ -299,8 +308,8 @@ export class KeeperSelection {
   }
 
   /**
-   * Call it after each event. It chooses the keepers anew if `reviewSoon` has asked for that. A change at the
-   * neighbours matters only while the app shares a replica.
+   * Chooses the keepers anew if a change has made that necessary. A change of the neighbours matters only while the app
+   * shares a replica, which neighbours may be asked to store. Call it after each event.
    */
   reviewIfDue(): void {
     if (!this.#due.has('told') && !(this.#due.has('neighbours') && this.#port.shared.size > 0)) return;
@@ -319,7 +328,8 @@ export class KeeperSelection {
     const isOurs = members.members.has(our) && !members.isRemoved(our);
     const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
-    // Friends are ranked by a cheap integer hash, since a store id costs several hashes, and a user may have thousands.
+    // Friends are ranked by a cheap integer hash. Ranking them by their store ids would cost several cryptographic
+    // hashes each, and a user may have thousands of friends.
     const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
     const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
     ranked.sort((a, b) => a.rank - b.rank);
@@ -343,7 +353,10 @@ export class KeeperSelection {
     return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;
   }
 
-  /** The announced and former keepers that are no friends of this user. It requests links to them. */
+  /**
+   * Lists the keepers that present or departed members have announced and that are no friends of this user, and
+   * requests links to them.
+   */
   #findAnnounced(): readonly PeerId[] {
     const { announced, outcome } = this.#port;
     const all = this.#former?.update(announced.all) ?? [...announced.all];

@@ -14,7 +14,7 @@ export interface KeeperSyncPort {
   mayBegin(keeper: PeerId): boolean;
   /** Whether only a departed member had announced the keeper. Its stores are read, and get no uploads. */
   isFormer?(keeper: PeerId): boolean;
-  /** Called when a former keeper's stores are read to their end. */
+  /** Called when all stores of a keeper that only a departed member had announced have been read to their end. */
   exhausted?(keeper: PeerId): void;
   /** Whether this replica is synchronised through this keeper. */
   wants(keeper: PeerId, name: string): boolean;
@@ -27,11 +27,11 @@ export interface KeeperSyncPort {
   /** Encrypts an item of a replica whose content may have to be erased later. `undefined` for all others. */
   sealErasable?(name: string, item: Uint8Array, upload: Upload): Uint8Array | undefined;
   encode(value: unknown): Uint8Array;
-  /** @returns `undefined` for malformed bytes */
+  /** Decodes the decrypted summary of a chain. @returns `undefined` for malformed bytes */
   decode(bytes: Uint8Array): unknown;
   /**
-   * Subscribes to the state of the group's store at a keeper. Call `KeeperSync.linked` at each new link, and then
-   * `receivedState` and `lost`.
+   * Subscribes to the state of the group's store at a keeper. The implementation must call `KeeperSync.linked` at each
+   * new link to the keeper, `receivedState` with each state that arrives, and `lost` when the link ends.
    */
   follow(keeper: PeerId, shelf: string): void;
   /** Unsubscribes from a store at a keeper, and cancels all open requests for it. */

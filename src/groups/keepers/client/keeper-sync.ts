@@ -64,7 +64,9 @@ const MIN_CHAIN_BYTES: number = 64 * 1024;
 const MUCH_SMALLER = 4;
 /** The timeout for a keeper's answer, and for the next part of another member's delta, in ms. */
 const TIMEOUT_MS = 10_000;
-/** The timeout for a `put`, in ms. A put is answered after 30 s at the latest. */
+/**
+ * The timeout for uploading one item to a keeper, in ms. The request is answered, or fails, after 30 s at the latest.
+ */
 const PUT_TIMEOUT_MS = 60_000;
 /**
  * The most ticks to wait (our choice). `MAX_IDLE`: for a member that hosts a store and does not answer, before this
@@ -118,7 +120,7 @@ export class KeeperSync {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
 
-  /** The stores outside the group to which this device uploads. */
+  /** The stores to which this device uploads, at keepers that are no members of the group. */
   get #inUse(): readonly RemoteStore[] {
     return [...this.#stores.values()].filter(
       ({ keeper, isInside, isOld }) => !isInside && !isOld && !this.#port.isFormer?.(keeper),
@@ -223,7 +225,7 @@ export class KeeperSync {
     }
   }
 
-  // Answers from keepers.
+  // The following methods handle the answers and notifications that keepers send.
 
   /** Notes a new link to a store's keeper, which sends the store's full state next. */
   linked(id: string): void {
@@ -262,8 +264,8 @@ export class KeeperSync {
       const chain = chainOf(store, name);
       if (chain === undefined) continue;
       if (tip !== state[1]) chain.changedMs = isFresh ? -Infinity : nowMs;
-      // A removed member still has the keys of a store from before the key rotation, so a new summary there is not
-      // trusted.
+      // If the chain has changed, its cached summary is dropped and fetched again. A store from before a key rotation
+      // is exempt: a removed member still has its keys, and could have written the new summary.
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
     for (const chain of [...store.chains.values()]) {
@@ -275,7 +277,7 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /** Takes the encrypted summary of a chain, in answer to `ask`. */
+  /** Handles the encrypted summary of a chain, which this device had requested from the keeper. */
   summarized(on: string, id: string, sealed: Uint8Array, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -326,7 +328,8 @@ export class KeeperSync {
     const isMore = job.after < number && number < last;
     chain.read = isMore ? [number, job.tip] : [last, tip];
     if (!isMore && (chain.isBroken || job.tip !== tip)) {
-      // The missing items may be there at the next read. Until then the chain counts as read.
+      // Items were missing or altered in this read. The chain is read again after a backoff, when they may be intact,
+      // and counts as read until then.
       if (job.tip !== tip) this.#accuse(store, chain, 'changed', nowMs);
       chain.againMs = nowMs + nextBackoffMs(chain, nowMs);
     } else if (!isMore && chain.againMs === 0) chain.againMs = Infinity;
@@ -413,8 +416,8 @@ export class KeeperSync {
   }
 
   /**
-   * Unsubscribes from a store from before a key rotation once it is read to its end, or does not answer. Its
-   * successor's chains then start from its final summaries.
+   * Unsubscribes from a store from before a key rotation once it is read to its end, or does not answer. The chains of
+   * the new store at the same keeper then start from the old chains' final summaries.
    */
   #finish(store: RemoteStore, nowMs: number): void {
     if (!store.isOld) return;
@@ -460,7 +463,10 @@ export class KeeperSync {
     for (const store of this.#stores.values()) for (const chain of store.chains.values()) yield [store, chain];
   }
 
-  /** Advances a chain whose job has ended, and then the chains that waited for it. */
+  /**
+   * Starts the next request for a chain whose read or upload has ended, and then for the chains that had to wait for
+   * it: those of the same replica at other keepers and, after a priority replica, the others in its store.
+   */
   #advanceDependents(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     this.#advance(store, chain, nowMs);
     for (const [other, each] of this.#all())
@@ -487,7 +493,8 @@ export class KeeperSync {
     if (nowMs >= chain.againMs) Object.assign(chain, { read: START, againMs: 0, isBroken: false });
     const isSame = mark !== '' && mark === this.#markOf(chain, ours);
     const isRead = !isBehind(store, chain) || (isSame && chain.againMs !== 0);
-    // Data that the keeper has just got are often on their way to this device, too, so reading waits for the tick.
+    // Data that the keeper has just received are often on their way from a neighbour to this device, too. So reading
+    // them from the keeper waits for the next timer tick.
     if (!isDue && !(isRead && isSame)) return;
     if (!isRead && !this.#maySkipReading(store, chain, replica, nowMs)) return;
     if (isBehind(store, chain)) {
@@ -510,8 +517,9 @@ export class KeeperSync {
   }
 
   /**
-   * Requests a chain's summary or next items, unless this device already has all that the chain's summary names.
-   * @returns `true` in that case, in which reading is skipped
+   * Decides whether a chain with unread items can be skipped, because this device already has all that the chain's
+   * summary lists. If not, it requests the chain's summary or its next items.
+   * @returns whether the chain can be skipped
    */
   #maySkipReading(store: RemoteStore, chain: RemoteChain, replica: Replica, nowMs: number): boolean {
     const isNew = chain.read === START && chain.againMs !== 0 && stateOf(store, chain)[0] > 0;
@@ -561,14 +569,15 @@ export class KeeperSync {
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
     // After a fault this device may lack items that the chain has, so its summary must not be published.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
-    // A chain that continues one from before a key rotation needs a first summary, even without a delta.
+    // A chain that continues one from before a key rotation needs a first summary even if there is no delta to upload.
+    // Without it, members would take the chain for empty.
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
     if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
-    // `unclaimed` is the data that this device has not uploaded before. Usually the chain's summary is that of this
-    // device's last upload, so `bytes` serves, and no second delta is computed.
+    // `unclaimed` is the part of the delta that this device has never uploaded. Usually the chain's summary is that of
+    // this device's last upload. Then the whole delta is new, and no second one has to be computed.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;
@@ -597,8 +606,9 @@ export class KeeperSync {
   }
 
   /**
-   * Whether to upload to a store. Stores from before a key rotation, and keepers that only a departed member had
-   * announced, get nothing. The store that this device hosts gets a replica only when that is being closed.
+   * Whether to upload a replica to a store. Stores from before a key rotation, and keepers that only a departed member
+   * had announced, get nothing. The store that this device hosts for members gets a replica only when the app is
+   * closing that replica.
    */
   #isForOthers({ isOld, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
@@ -609,7 +619,7 @@ export class KeeperSync {
     const [last, , , bytes] = stateOf(store, chain);
     if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
     const whole = replica.missing(null, MAX_DELTA_BYTES);
-    // A result near the size limit may be only the first part of the replica.
+    // A snapshot near the size limit of a delta may have been truncated, so it must not replace the chain's items.
     const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
     return isSmall ? whole : undefined;
   }
@@ -621,7 +631,7 @@ export class KeeperSync {
     const isLast = sent + 1 === of;
     const part = bytes.subarray(sent * PART_BYTES, (sent + 1) * PART_BYTES);
     const content = concat([Uint8Array.of(sent, of), part]);
-    // Without a delta, only the summary changes.
+    // An upload with an empty delta appends no item, and only replaces the chain's summary.
     const isEmpty = bytes.length === 0;
     const plain = writeItem({ before: after || undefined, isWhole, content });
     const item = isEmpty
@@ -673,7 +683,7 @@ export class KeeperSync {
   }
 
   #markOf(chain: RemoteChain, summary: unknown): string {
-    // A replica may return a cached summary, whose keyed hash, the mark, need not be computed again.
+    // A replica may return the same summary object as last time. Its keyed hash then need not be computed again.
     if (chain.marked?.summary !== summary)
       chain.marked = { summary, mark: chain.sealed.mark(this.#port.encode(summary)) };
     return chain.marked!.mark;

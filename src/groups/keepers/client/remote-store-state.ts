@@ -239,7 +239,8 @@ export function partsIn(bytes: Uint8Array): number {
 }
 
 /**
- * The summary of a chain after this delta. That is `ours`, unless the delta was cut at the size limit.
+ * The summary that a chain has once this delta is appended. That is this device's own summary, `ours`, unless the delta
+ * was cut at the size limit.
  * @returns `undefined` if the replica cannot tell
  */
 export function summaryAfter(
@@ -270,8 +271,8 @@ export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }
 }
 
 /**
- * Whether a chain may hold data that this device lacks. Data that the summary lists as pruned count, too, since the
- * chain may still have their items.
+ * Whether a chain with this summary may hold data that this device lacks. That includes messages that the summary's
+ * author had pruned from its own log, since the chain may still hold them.
  */
 export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);

@@ -122,7 +122,10 @@ class Keeper {
   readonly #followed: string[] = [];
   /** Devices that took a mailbox item. They may post an answer, even if the only store that they know has expired. */
   readonly #readers = new Set<PeerId>();
-  /** True if items were deleted or replaced since the last purge, or may have been in an earlier run. */
+  /**
+   * True if the database's files may still contain the bytes of deleted or replaced items, also from before a restart.
+   * Purging, which rewrites those files, clears the flag.
+   */
   #hasRemains = false;
 
   constructor(port: KeeperPort) {
@@ -145,13 +148,16 @@ class Keeper {
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
     this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
-    // An earlier run may have left deleted items in the database's files. The flag is set after `tidy`, or every start
-    // would purge, which rewrites all stores.
+    // The database's files may still contain items that were deleted before this start. The flag that says so is set
+    // only after the daily cleanup above, or every start would rewrite the files of all stores.
     this.#hasRemains = saved.length > 0;
     return effects;
   }
 
-  /** Deletes expired data once a day, and purges it, since no member can redact an item that the keeper has dropped. */
+  /**
+   * The daily cleanup: deletes expired data, and also removes their bytes from the database's files, since no member
+   * can erase the content of an item that the keeper has dropped.
+   */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
     // A subscription may last longer than the expiry time, so an open subscription postpones its store's expiry.
     const used = this.#followed.flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));

@@ -89,7 +89,10 @@ export interface Put {
   readonly after: string;
   /** The encrypted item. It is empty if only the summary changes. */
   readonly item: Uint8Array;
-  /** The encrypted summary of the whole chain. It is empty, as is the mark, while more parts follow. */
+  /**
+   * The encrypted summary of the whole chain. It and its keyed hash, `mark`, are empty while more parts of the delta
+   * follow.
+   */
   readonly summary: Uint8Array;
   readonly mark: string;
   /** The number of parts of the snapshot that this item completes, or 0 if it completes none. */
@@ -119,7 +122,10 @@ export interface Post {
 
 /** A posted sealed box, as its recipient gets it. */
 export interface MailboxItem {
-  /** The number by which {@link TOOK} acknowledges the item. */
+  /**
+   * The item's id at the keeper. The recipient sends it back once it has saved the item, and the keeper then deletes
+   * the item.
+   */
   readonly number: number;
   readonly by: PeerId;
   readonly bytes: Uint8Array;

@@ -50,8 +50,8 @@ export interface EraserPort {
 export class Eraser {
   readonly #port: EraserPort;
   /**
-   * The sequence numbers of the entries that are or carry a take-back, by author. They are read from {@link HOLDERS} at
-   * the first use.
+   * The sequence numbers of the take-backs, and of the erased entries, which hold a take-back in place of their
+   * content, by author. They are loaded from the database at the first use.
    */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
@@ -89,7 +89,8 @@ export class Eraser {
     const { author, number } = entry;
     const brought = takeBackIn(entry);
     if (brought !== undefined) {
-      // The take-back applies even if the log does not store its entry, as on a full device.
+      // The take-back is applied even if the log will not store the entry that brought it, as when the device's disk is
+      // full.
       const counts = number <= (members.members.get(author)?.upTo ?? 0);
       if (counts && log.get(author, number) === undefined) this.#due.push(brought);
       return entry;
@@ -111,7 +112,7 @@ export class Eraser {
     this.#hasUnsavedHolders = true;
   }
 
-  /** Unindexes entries that have left the log or the tombstones. */
+  /** Removes entries from the indexes of take-backs, once the message log or the tombstones have dropped them. */
   dropped(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const takeBack = takeBackIn(entry);
@@ -132,8 +133,10 @@ export class Eraser {
   }
 
   /**
-   * Applies the take-backs again after a change of the members, since each may cover other entries than before.
-   * @returns the erased entries whose take-back is no longer by the same person
+   * Applies the take-backs again after a change of the members. A take-back erases only messages of its own person, and
+   * devices may now belong to other people than before.
+   * @returns the erased entries whose take-back is no longer valid, because its signer and their author are now
+   *   different people
    */
   recount(): readonly Entry[] {
     const devices = [...this.#port.members.members.values()];
@@ -162,12 +165,13 @@ export class Eraser {
     const takeBacks = this.#due.splice(0);
     this.#apply(takeBacks);
     for (const takeBack of takeBacks) this.#erasePruned(takeBack);
-    // Storing the erased entries has queued their take-backs again, which are applied already.
+    // Storing the erased entries has put their take-backs into the queue again. They were just applied, so the queue is
+    // emptied.
     this.#due.length = 0;
     return true;
   }
 
-  /** Saves the {@link HOLDERS} index if it has changed. Call it after {@link flush}. */
+  /** Saves the index of the entries that are or contain a take-back, if it has changed. Call it after {@link flush}. */
   saveIndex(): void {
     if (!this.#hasUnsavedHolders) return;
     this.#hasUnsavedHolders = false;
@@ -175,7 +179,10 @@ export class Eraser {
     this.#port.save(HOLDERS, lines.length === 0 ? undefined : Object.fromEntries(lines));
   }
 
-  /** Erases the stored entries that these take-backs cover, and stores the covered blank ones in erased form. */
+  /**
+   * Erases the stored entries to which these take-backs apply. Entries that had arrived without content, and were
+   * waiting for one of these take-backs, are stored in erased form.
+   */
   #apply(takeBacks: readonly Entry[]): void {
     if (takeBacks.length === 0) return;
     const { log, members } = this.#port;
@@ -199,7 +206,8 @@ export class Eraser {
     if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
     if (log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
-    // The message's edits may be by other devices of the same person.
+    // Delete the pruned messages that are still on disk for all devices of the author's person, since any of them may
+    // have signed an edit of this message.
     for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
     this.#port.erased(author, number);
   }
