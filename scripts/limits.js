@@ -70,7 +70,7 @@ const ELSEWHERE = {
       'node/in-group/app-message-codec.ts ENTRY_OVERHEAD_BYTES',
     'Content of revoked messages that a device retains for agents':
       'groups/messages/app-entry-manager.ts MAX_REVOKED_BYTES',
-    "Gaps in one author's app messages that a device tracks": 'groups/messages/app-log.ts MAX_HOLES',
+    "Gaps in one author's app messages that a device tracks": 'groups/messages/app-entry-log.ts MAX_HOLES',
     'Gaps in one request': 'groups/messages/app-entry-manager.ts MAX_ASKED',
   },
   'Names and data': {

@@ -22,7 +22,7 @@ import type { InviterPort } from './invites/inviter-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
 import { GroupJoiner } from './invites/group-joiner.ts';
 import type { AnyHandle } from './lifecycle/open-groups.ts';
-import { offlineText } from './keepers/client/offline-delivery-text.ts';
+import { offlineText } from './keepers/client/keeper-status-text.ts';
 import { noGroupError } from './api/refusal-errors.ts';
 import { RunningGroups } from './lifecycle/running-groups.ts';
 import type { RunningPort } from './lifecycle/running-groups.ts';

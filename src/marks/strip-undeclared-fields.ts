@@ -7,8 +7,8 @@
  * a trial is inconclusive, the whole message is refused.
  */
 import { HearsayError } from '../base/errors.ts';
-import { compareOutputs } from './compare-outputs.ts';
-import type { Comparison } from './compare-outputs.ts';
+import { compareOutputs } from './compare-schema-outputs.ts';
+import type { Comparison } from './compare-schema-outputs.ts';
 import { oneLine } from './name-validation.ts';
 import { isPlain } from './payload-encode.ts';
 import { MAX_DEPTH } from './payload-format.ts';

@@ -177,7 +177,7 @@ export function toSaved(chosen: unknown): unknown {
   return { ...(chosen as object), hops: 0, hopsBesideLabel: fieldOf(chosen, 'hops') ?? null };
 }
 
-export { fromSaved } from '../marks/saved-config.ts';
+export { fromSaved } from '../marks/saved-gossip-config.ts';
 
 /** Whether two configs agree in every field that this code knows. */
 export function sameConfig(one: unknown, other: unknown): boolean {

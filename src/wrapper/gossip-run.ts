@@ -33,7 +33,7 @@ import { GOSSIP_RUMOR } from './rumor/passed-rumor.ts';
 import { ConfigChoices } from './saved/config-choices.ts';
 import { readHeld } from './saved/held-rumor-format.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
-import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/peeks.ts';
+import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/state-queries.ts';
 import { readEntry, readQuarantine } from './saved/quarantine-entries.ts';
 import {
   CONFIG_KEY,

@@ -23,7 +23,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { after } from './timer-observable.ts';
 import { hasBytes } from '../lifecycle/pending-copies.ts';
 import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
-import { Closing } from './closing.ts';
+import { Closing } from './close-and-leave.ts';
 import type { Departures } from '../membership/departures.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import { MessageFiles } from '../attachments/message-files.ts';
@@ -37,14 +37,14 @@ import { JoinStages } from './join-stages.ts';
 import type { MembershipCalls } from './membership-calls.ts';
 import { UpdateDispatcher } from './update-dispatcher.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import { PersonalStore } from '../history/personal-state.ts';
+import { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
 import type { RoleCalls } from '../roles/role-calls.ts';
 import { Sending } from './sending.ts';
 import { SharedReplicas } from './shared-replicas.ts';
-import { ReportedState } from './reported-state.ts';
+import { MemberAndSyncState } from './member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
 /** The most events that are buffered for an app that has not subscribed to `events$` (our choice). */
@@ -54,7 +54,7 @@ const NO_PROPOSALS: readonly Proposal[] = [];
 export class GroupHandle<T = unknown> implements Group<T> {
   readonly name: string;
   readonly #port: HandlePort;
-  readonly #reported: ReportedState;
+  readonly #reported: MemberAndSyncState;
   readonly #view: HistoryView<T>;
   readonly #heartbeats: PresenceDriver;
   readonly #joining: JoinStages<T>;
@@ -130,7 +130,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     this.name = name;
     this.#port = port;
     const history = new History<T>(port.our, port.name, (event) => this.warn(event));
-    const reported = (this.#reported = new ReportedState(port.our));
+    const reported = (this.#reported = new MemberAndSyncState(port.our));
     const view = (this.#view = new HistoryView(history));
     const heartbeats = (this.#heartbeats = new PresenceDriver(this, port, reported));
     const joining = (this.#joining = new JoinStages(this, reported, view, heartbeats));

@@ -10,7 +10,7 @@ import type { GroupHandle } from './group-handle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent } from '../group.ts';
 import type { Companion } from './handle-port.ts';
-import type { PersonalStore } from '../history/personal-state.ts';
+import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 

@@ -10,7 +10,7 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { PresenceDriver } from '../presence/presence-driver.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import { refusalOf } from './refusal-errors.ts';
-import type { ReportedState } from './reported-state.ts';
+import type { MemberAndSyncState } from './member-and-sync-state.ts';
 
 /** How long a write waits for this device's admission, in ms: as long as a newcomer waits for the history. */
 const ADMISSION_MS = 5_000;
@@ -37,14 +37,14 @@ export class JoinStages<T> {
    */
   isLive = false;
   readonly #group: JoinStagesHost;
-  readonly #reported: ReportedState;
+  readonly #reported: MemberAndSyncState;
   readonly #view: HistoryView<T>;
   readonly #heartbeats: Pick<PresenceDriver, 'beat'>;
   #sendingPending: Promise<void> | undefined;
 
   constructor(
     group: JoinStagesHost,
-    reported: ReportedState,
+    reported: MemberAndSyncState,
     view: HistoryView<T>,
     heartbeats: Pick<PresenceDriver, 'beat'>,
   ) {

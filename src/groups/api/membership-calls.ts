@@ -15,7 +15,7 @@ import type { HandlePort } from './handle-port.ts';
 import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
-import type { ReportedState } from './reported-state.ts';
+import type { MemberAndSyncState } from './member-and-sync-state.ts';
 
 /** The part of a group's handle that `invite`, `remove` and the other membership calls need. */
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
@@ -33,9 +33,9 @@ type Port = Pick<HandlePort, 'our' | 'invites' | 'linkForAnyMember' | 'moves'>;
 export class MembershipCalls {
   readonly #group: MembershipCallsHost;
   readonly #port: Port;
-  readonly #reported: ReportedState;
+  readonly #reported: MemberAndSyncState;
 
-  constructor(group: MembershipCallsHost, port: Port, reported: ReportedState) {
+  constructor(group: MembershipCallsHost, port: Port, reported: MemberAndSyncState) {
     this.#group = group;
     this.#port = port;
     this.#reported = reported;

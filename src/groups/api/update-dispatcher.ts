@@ -8,16 +8,16 @@ import type { MessageFiles } from '../attachments/message-files.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent } from '../group.ts';
 import type { Companion } from './handle-port.ts';
-import { updatesForFiles } from '../attachments/file-updates.ts';
+import { updatesForFiles } from '../attachments/app-entries-as-messages.ts';
 import { PRESENCE_KINDS } from '../presence/presence-driver.ts';
 import type { PresenceDriver } from '../presence/presence-driver.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import type { JoinStages } from './join-stages.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import type { PersonalStore } from '../history/personal-state.ts';
+import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import { TICK_MS } from '../presence/failure-detector.ts';
 import type { SharedReplicas } from './shared-replicas.ts';
-import type { ReportedState } from './reported-state.ts';
+import type { MemberAndSyncState } from './member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
 /**
@@ -40,7 +40,7 @@ export interface UpdateDispatcherHost<T> {
 
 export interface UpdateDispatcherPort<T> {
   readonly clock: Clock;
-  readonly reported: ReportedState;
+  readonly reported: MemberAndSyncState;
   readonly view: HistoryView<T>;
   readonly heartbeats: PresenceDriver;
   readonly joining: JoinStages<T>;

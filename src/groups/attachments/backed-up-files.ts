@@ -5,9 +5,9 @@ import { sizeOf } from '../files/attachment.ts';
 import { US } from '../files/storage/file-eviction.ts';
 import type { FileStore } from '../files/storage/file-store.ts';
 import { folderNameOf } from '../files/lazy-group-files.ts';
-import { chunksIn, HashList } from '../files/source-reader.ts';
+import { chunksIn, HashList } from '../files/file-chunker.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { SavedView } from '../../runtime/broadcast/saved-view.ts';
+import { SavedValuesView } from '../../runtime/broadcast/saved-values-view.ts';
 import { Blocks } from '../messages/storage-blocks.ts';
 import type { GroupCredentials } from '../keys/credentials.ts';
 import { FileIndex } from './file-index.ts';
@@ -102,7 +102,7 @@ export async function writeOwnFiles(dir: string, files: BackedUpFiles): Promise<
 
 function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store: FileStore, our: PeerId): Candidate[] {
   const protocol = protocolOf(credentials);
-  const saved = new SavedView(new Map(Object.entries(values)), Infinity);
+  const saved = new SavedValuesView(new Map(Object.entries(values)), Infinity);
   const log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0);
   restore(
     saved,

@@ -5,7 +5,7 @@
 import { attachmentsIn } from '../files/attachment.ts';
 import type { Attachment } from '../files/attachment.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { isOfApp } from '../messages/app-log.ts';
+import { isOfApp } from '../messages/app-entry-log.ts';
 import { isFinal } from '../messages/change-index.ts';
 import { idOf } from '../history/history.ts';
 import type { Entry } from '../messages/message-log.ts';

@@ -10,7 +10,7 @@ import { LocalAuthor } from './local-author.ts';
 import { BroadcastReceiver } from './broadcast-receiver.ts';
 import { contextsOf } from '../keys/credentials.ts';
 import type { GroupCredentials, SignedKind } from '../keys/credentials.ts';
-import { CurrentEvent } from './current-event.ts';
+import { EffectCollector } from './effect-collector.ts';
 import { FORK, ForkRepair } from '../messages/fork-repair.ts';
 import { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import { SharedMapWiring, MAP } from '../sync/shared-map-wiring.ts';
@@ -74,7 +74,7 @@ export class CoreParts {
   readonly maxRumorBytes: number;
   /** Signs the body of a message with this device's identity key, in this group's signature context. */
   readonly sign: (body: unknown) => Uint8Array;
-  readonly event: CurrentEvent;
+  readonly event: EffectCollector;
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Keyring;
@@ -120,7 +120,7 @@ export class CoreParts {
     this.saved = saved;
     this.maxRumorBytes = limits.maxPayloadBytes - OVERHEAD_BYTES;
     this.sign = signMessage;
-    const event = (this.event = new CurrentEvent(nowMs));
+    const event = (this.event = new EffectCollector(nowMs));
     const outcome = (): EventOutcome => event.outcome;
     const members = (this.members = protocol.membership(our, credentials.creator));
     const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));

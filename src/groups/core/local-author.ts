@@ -4,7 +4,7 @@
  */
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { CurrentEvent } from './current-event.ts';
+import type { EffectCollector } from './effect-collector.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { sendReceipts } from '../messages/receipt-messages.ts';
@@ -27,7 +27,7 @@ export interface LocalAuthorPort {
   readonly saved: ReadonlyMap<string, unknown>;
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
-  readonly event: CurrentEvent;
+  readonly event: EffectCollector;
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal'>;

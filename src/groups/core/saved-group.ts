@@ -1,8 +1,8 @@
 /** The layout of a group's saved values: their keys, and how a starting core restores its state from them. */
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
-import { isOfApp } from '../messages/app-log.ts';
-import type { ClosedBlock } from '../messages/app-log.ts';
+import { isOfApp } from '../messages/app-entry-log.ts';
+import type { ClosedBlock } from '../messages/app-entry-log.ts';
 import { BLOCK, indexOf, messageKey, savedMessage } from '../messages/storage-blocks.ts';
 import type { Blocks } from '../messages/storage-blocks.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';

@@ -22,15 +22,15 @@ import { isPersonName } from '../../marks/name-validation.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { DeviceWelcome } from './device-link-client.ts';
 import type { Device, StillThere } from './me-types.ts';
-import { MyFriends } from './my-friends.ts';
-import type { MyFriendsPort } from './my-friends.ts';
-import { mergedKey, MyGroups } from './my-groups.ts';
+import { FriendListSync } from './friend-list-sync.ts';
+import type { FriendListSyncPort } from './friend-list-sync.ts';
+import { mergedKey, GroupListSync } from './group-list-sync.ts';
 import { missesGroups } from './device-map-groups.ts';
 import { DEVICE, FOLLOWS, leftKey, NAME, DeviceMap, SPEAKS, UPDATE_NOTICE } from './device-map.ts';
 import { Revocation } from './revocation.ts';
 import { returnedStatements, signedDeviceList } from './signed-device-lists.ts';
 
-export interface MyDevicesPort extends RunningPort, MyFriendsPort {
+export interface MyDevicesPort extends RunningPort, FriendListSyncPort {
   readonly deviceName: string;
   readonly directory: GroupRegistry;
   readonly running: RunningGroups;
@@ -67,11 +67,11 @@ export class MyDevices implements OwnDevices {
   readonly #group: SavedGroup;
   readonly #handle: DeviceGroup;
   readonly #map: DeviceMap;
-  readonly #friends: MyFriends;
+  readonly #friends: FriendListSync;
   #known: readonly KnownPerson[] = [];
   #online: ReadonlySet<PeerId> = new Set();
   readonly #subscriptions: Subscription;
-  readonly #groups: MyGroups;
+  readonly #groups: GroupListSync;
   readonly revocation: Revocation;
   #reconciling: Promise<void> = Promise.resolve();
   #isDue = false;
@@ -116,7 +116,7 @@ export class MyDevices implements OwnDevices {
     this.#handle = handle;
     this.#map = new DeviceMap(handle);
     const inside = (): readonly PeerId[] => this.inside;
-    this.#groups = new MyGroups(port, this.#map, {
+    this.#groups = new GroupListSync(port, this.#map, {
       get members() {
         return shell.members;
       },
@@ -133,7 +133,7 @@ export class MyDevices implements OwnDevices {
       groups: this.#groups,
       nameOf: (device) => this.#map.nameOf(device),
     });
-    this.#friends = new MyFriends(port, this.#map, () => ({
+    this.#friends = new FriendListSync(port, this.#map, () => ({
       inside: this.inside,
       all: this.all,
       groups: () => this.#groups.ids,

@@ -4,10 +4,10 @@ import type { DeviceGroup } from '../api/group-internals.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { BackupGrants } from './backup/backup.ts';
 import type { SavedBackup, StillThere } from './me-types.ts';
-import type { MyGroups, OpenedGroup } from './my-groups.ts';
+import type { GroupListSync, OpenedGroup } from './group-list-sync.ts';
 import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';
-import { withDependentDevices } from './device-differences.ts';
+import { withDependentDevices } from './device-membership-diff.ts';
 
 export interface RevocationPort {
   readonly our: PeerId;
@@ -15,7 +15,7 @@ export interface RevocationPort {
   readonly handle: DeviceGroup;
   readonly id: string;
   readonly map: DeviceMap;
-  readonly groups: MyGroups;
+  readonly groups: GroupListSync;
   nameOf(device: PeerId): string | undefined;
 }
 

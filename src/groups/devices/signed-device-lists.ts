@@ -16,7 +16,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
-import { noteCause } from './friend-change-causes.ts';
+import { noteCause } from './automatic-pal-changes.ts';
 import type { DeviceLoss } from './lost-devices-of-friends.ts';
 import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
 

@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts';
 import { isRecord } from '../group-chunk.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { choicesIn, configPermissiveness, VERSIONS_KEY } from '../../marks/saved-config.ts';
+import { choicesIn, configPermissiveness, VERSIONS_KEY } from '../../marks/saved-gossip-config.ts';
 import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
 import type { Invites } from '../../pals/invites.ts';

@@ -33,7 +33,7 @@ import { notDeleted, notRead, notSaved, stopped } from './io-errors.ts';
 import { DownloadScheduler } from './download-scheduler.ts';
 import type { FileProgress, FilesPort } from './file-types.ts';
 import { BUSY, encodeChunkRequest, LACKS, readChunkRequest } from './chunk-request.ts';
-import { chunksIn, HashList } from './source-reader.ts';
+import { chunksIn, HashList } from './file-chunker.ts';
 import { preferredCipher, KEY_BYTES, open, seal, TAG_BYTES } from './transfer-encryption.ts';
 import type { FileSource, FileStore } from './storage/file-store.ts';
 

@@ -15,7 +15,7 @@ import { closed, gone, takenBack } from './file-errors.ts';
 import type { Files } from './files.ts';
 import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './file-types.ts';
 import type { FileSource } from './storage/file-store.ts';
-import { sourceOf } from './attach-source.ts';
+import { sourceOf } from './attach-input-checks.ts';
 
 /** A file to delete, because its messages were taken back. */
 export interface Erasure {

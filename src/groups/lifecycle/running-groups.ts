@@ -33,7 +33,7 @@ const load = /* @__PURE__ */ lazily(async () => {
   if (isCodeLocal) await code.loadRareCalls();
   return code;
 });
-const loadEnding = /* @__PURE__ */ lazily(() => import('./ending-chunk.ts'));
+const loadEnding = /* @__PURE__ */ lazily(() => import('./leave-and-replace-chunk.ts'));
 type Code = Awaited<ReturnType<typeof load>>;
 
 export interface RunningPort extends GroupShellPort {

@@ -6,7 +6,7 @@ import { attachmentsIn } from '../files/attachment.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
-import type { AppLog } from './app-log.ts';
+import type { AppEntryLog } from './app-entry-log.ts';
 import { numbersOf } from './storage-blocks.ts';
 import { lowerBound } from './sorted-entries.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';
@@ -57,7 +57,7 @@ export interface AppEntriesPort {
 type Span = readonly [author: PeerId, after: number, upTo: number];
 
 export class AppEntryManager {
-  readonly log: AppLog<Entry>;
+  readonly log: AppEntryLog<Entry>;
   /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;
   /** An upper bound on the size of this device's app entries that wait for the next event, in bytes. */

@@ -7,8 +7,8 @@ import { assert } from '../../base/errors.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { maxBy } from '../../base/util/fair-eviction.ts';
-import { AppLog, isOfApp } from './app-log.ts';
-import type { ClosedBlock } from './app-log.ts';
+import { AppEntryLog, isOfApp } from './app-entry-log.ts';
+import type { ClosedBlock } from './app-entry-log.ts';
 import { BLOCK } from './storage-blocks.ts';
 import { merged, lowerBound, withNumber } from './sorted-entries.ts';
 
@@ -163,7 +163,7 @@ export class MessageLog {
   readonly #countsUpTo: (author: PeerId) => number;
   readonly #lines = new Map<PeerId, StoredLine>();
   /** The entries of apps. `count`, `bytes` and `entries` leave them out, and {@link prune} spares them. */
-  readonly apps: AppLog<Entry> = new AppLog<Entry>();
+  readonly apps: AppEntryLog<Entry> = new AppEntryLog<Entry>();
   count = 0;
   bytes = 0;
   #last = 0;

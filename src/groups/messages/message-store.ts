@@ -5,7 +5,7 @@
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { AppEntryManager } from './app-entry-manager.ts';
-import { isOfApp } from './app-log.ts';
+import { isOfApp } from './app-entry-log.ts';
 import { Blocks } from './storage-blocks.ts';
 import type { Eraser } from './erasure/eraser.ts';
 import { brokenKey } from './fork-repair.ts';

@@ -12,7 +12,7 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { HandlePort } from '../api/handle-port.ts';
 import { OwnStatus } from './own-status.ts';
 import { ANSWER_MS, isArrival, FailureDetector } from './failure-detector.ts';
-import type { ReportedState } from '../api/reported-state.ts';
+import type { MemberAndSyncState } from '../api/member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
 /**
@@ -35,9 +35,9 @@ export class PresenceDriver {
   readonly status: OwnStatus;
   readonly #group: HeartbeatsHost;
   readonly #port: Pick<HandlePort, 'our' | 'clock'>;
-  readonly #reported: ReportedState;
+  readonly #reported: MemberAndSyncState;
 
-  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, reported: ReportedState) {
+  constructor(group: HeartbeatsHost, port: Pick<HandlePort, 'our' | 'clock'>, reported: MemberAndSyncState) {
     this.#group = group;
     this.#port = port;
     this.#reported = reported;

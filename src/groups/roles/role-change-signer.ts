@@ -10,7 +10,7 @@ import { peopleIn } from '../membership/devices-by-person.ts';
 import type { Refusals } from '../api/refusal-errors.ts';
 import { RoleStatements } from '../membership/v3/role-statements.ts';
 import type { RoleEnforcement } from './role-enforcement.ts';
-import { openProposalsOf } from './proposals.ts';
+import { openProposalsOf } from './owner-proposals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
 /**

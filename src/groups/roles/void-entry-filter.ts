@@ -4,7 +4,7 @@
  * concerned.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { isOfApp } from '../messages/app-log.ts';
+import { isOfApp } from '../messages/app-entry-log.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';

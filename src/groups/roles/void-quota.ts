@@ -3,7 +3,7 @@
  * app's quota. Some void entries are stored, since a restriction can stop counting. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { isOfApp } from '../messages/app-log.ts';
+import { isOfApp } from '../messages/app-entry-log.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../messages/tombstones.ts';

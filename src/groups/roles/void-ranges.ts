@@ -3,7 +3,7 @@
  * Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { isOfApp } from '../messages/app-log.ts';
+import { isOfApp } from '../messages/app-entry-log.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import { memoizedPerState } from './memoize-by-membership.ts';

@@ -1,5 +1,5 @@
 /** The part of a group's core that offers the app's replicas, such as Yjs documents, to neighbours and keepers. */
-import type { CurrentEvent } from '../core/current-event.ts';
+import type { EffectCollector } from '../core/effect-collector.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
 import type { Replica, AntiEntropy } from './anti-entropy.ts';
@@ -8,7 +8,7 @@ import type { Replica, AntiEntropy } from './anti-entropy.ts';
 export const SHARED = 'shared/';
 
 export interface SharedDataPort {
-  readonly event: Pick<CurrentEvent, 'nowMs'>;
+  readonly event: Pick<EffectCollector, 'nowMs'>;
   readonly sync: Pick<AntiEntropy, 'add' | 'remove' | 'changed' | 'missed'>;
   readonly keepers: Pick<KeeperSelection, 'add' | 'remove' | 'run'>;
   readonly membership: Pick<MembershipWriter, 'rotateIfStale'>;

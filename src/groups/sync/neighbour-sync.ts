@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import type { LocalAuthor } from '../core/local-author.ts';
 import type { BroadcastReceiver } from '../core/broadcast-receiver.ts';
-import type { CurrentEvent } from '../core/current-event.ts';
+import type { EffectCollector } from '../core/effect-collector.ts';
 import type { ForkRepair } from '../messages/fork-repair.ts';
 import { GoodbyeTracker } from '../membership/goodbye-tracker.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
@@ -32,7 +32,7 @@ const TOO_LARGE = ' has more than 4 MiB, so members who lack it do not get it';
 export interface NeighboursPort {
   readonly our: PeerId;
   readonly protocol: GroupProtocol;
-  readonly event: CurrentEvent;
+  readonly event: EffectCollector;
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;

@@ -14,7 +14,7 @@ import type { Companion } from '../../groups/api/handle-port.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { kindOf } from './message-kind.ts';
+import { kindOf } from './ephemeral-message-kind.ts';
 
 /** The minimum interval between two updates of the local state, in ms. */
 const THROTTLE_MS = 50;

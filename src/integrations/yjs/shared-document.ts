@@ -16,7 +16,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { importedYjs, yjsOf } from './yjs-instance.ts';
 import type { Yjs } from './yjs-instance.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
-import { MAX_KIND_CHARACTERS } from './message-kind.ts';
+import { MAX_KIND_CHARACTERS } from './ephemeral-message-kind.ts';
 import { mergeChanges } from './merge-updates.ts';
 import { nextPart } from './split-update.ts';
 import { draftKey } from './offline-draft.ts';

@@ -4,7 +4,7 @@ import type { Observable } from 'rxjs';
 import type { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { DownReason } from '../hyparview/messages.ts';
-import { shouldReport, Tally } from '../../base/util/tally.ts';
+import { shouldReport, BoundedCounters } from '../../base/util/bounded-counters.ts';
 
 /** An event of the node as a whole. Reasons are stable strings. No event holds a payload or a key. */
 export type NodeEvent =
@@ -65,7 +65,7 @@ type Counted = Extract<NodeEvent, { count: number }>;
 /** The stream behind `node.events$`. */
 export class NodeEvents {
   readonly #events = new Subject<NodeEvent>();
-  readonly #tally = new Tally();
+  readonly #tally = new BoundedCounters();
   readonly #totals = new Map<NodeEvent['type'], number>();
   readonly stream: Observable<NodeEvent> = this.#events.asObservable();
 

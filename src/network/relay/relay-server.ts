@@ -7,7 +7,7 @@ import type { Clock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { Tally } from '../../base/util/tally.ts';
+import { BoundedCounters } from '../../base/util/bounded-counters.ts';
 import { hostPrefix } from '../../transport/address/address.ts';
 import { reservationIdIn } from '../../transport/address/relay-address.ts';
 import type { Visitor } from '../../transport/transport.ts';
@@ -96,7 +96,7 @@ export class RelayServer {
    * Counts of short-lived and refused circuits by the caller's address range, for the current keepalive interval and
    * the one before. Ranges with high counts get lower priority.
    */
-  #shortCalls = [new Tally(), new Tally()] as const;
+  #shortCalls = [new BoundedCounters(), new BoundedCounters()] as const;
   readonly #salt = primitives().randomBytes(16);
   #cancelRound: (() => void) | undefined;
   #closed = false;
@@ -311,7 +311,7 @@ export class RelayServer {
 
   /** One keepalive round: sends keepalives on standby connections, and ends idle circuits and reservations. */
   #round(): void {
-    this.#shortCalls = [new Tally(), this.#shortCalls[0]];
+    this.#shortCalls = [new BoundedCounters(), this.#shortCalls[0]];
     for (const call of this.#calls) {
       call.idleRounds = call.joined?.wasUsed() === false ? call.idleRounds + 1 : 0;
       if (call.idleRounds >= IDLE_CALL_ROUNDS) this.#end(call);

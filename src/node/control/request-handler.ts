@@ -10,7 +10,7 @@ import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { Link, NodeMetrics } from '../../base/metrics.ts';
 import { jsonOf } from '../../base/util/payload-text.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
-import { CONFIG_PEEK } from '../../wrapper/saved/peeks.ts';
+import { CONFIG_PEEK } from '../../wrapper/saved/state-queries.ts';
 import type { App } from '../app.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { friendName } from './friend-name.ts';

@@ -1,7 +1,7 @@
 /** One app's view of its group's log: it reads the app's messages, and appends new ones. */
 import type { Bowl, Effects } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import type { AppLog } from '../../groups/messages/app-log.ts';
+import type { AppEntryLog } from '../../groups/messages/app-entry-log.ts';
 import { pendingCopiesIn } from '../../groups/lifecycle/pending-copies.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupShell } from '../../groups/core/group-shell.ts';
@@ -84,7 +84,7 @@ export class AppChannel {
    * The group's log of app messages, which all apps in the group share. Each entry is decoded lazily, when a field
    * other than its number is read.
    */
-  get log(): AppLog<Entry> {
+  get log(): AppEntryLog<Entry> {
     return this.#shell.apps.log;
   }
 

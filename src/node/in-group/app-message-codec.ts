@@ -5,7 +5,7 @@
  * nothing.
  */
 import { HearsayError } from '../../base/errors.ts';
-import { APP_ENTRY } from '../../groups/messages/app-log.ts';
+import { APP_ENTRY } from '../../groups/messages/app-entry-log.ts';
 import type { MessageFields } from '../../groups/messages/message-log.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
 import { checkToSend } from '../../marks/strip-undeclared-fields.ts';

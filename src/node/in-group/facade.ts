@@ -8,7 +8,7 @@ import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import type { App, RunningApp } from '../app.ts';
 import { callsOf } from '../object-calls.ts';
-import { copyPlain } from '../copy-plain.ts';
+import { copyPlain } from '../deep-copy.ts';
 import type { InGroup } from '../run-options.ts';
 import { noConfig } from './app-channel.ts';
 import { Poke } from './group-host.ts';

@@ -8,10 +8,10 @@ import { ruleOf } from '../../marks/define-marks.ts';
 import { audiences } from '../../wrapper/run-in-group-hook.ts';
 import type { Wrapped } from '../../wrapper/run-in-group-hook.ts';
 import { claim } from '../../wrapper/object/object-ownership.ts';
-import { AgentRun } from './agent-run.ts';
+import { GroupAgentRunner } from './agent-runner.ts';
 import { AppChannel, notInGroups, TASK_WIRE } from './app-channel.ts';
 import type { GroupRun, Receipt, Task } from './app-channel.ts';
-import { ObjectRun } from './object-run.ts';
+import { LoggedObjectRunner } from './logged-object-runner.ts';
 import { unloggedRun } from './object-without-replay.ts';
 
 /**
@@ -126,15 +126,15 @@ export class GroupHost {
     if (target !== undefined) claim(target.object, bowl);
     const run =
       target === undefined
-        ? new AgentRun(inner, code, (mark) => ruleOf(code.marks, mark), channel, bowl)
+        ? new GroupAgentRunner(inner, code, (mark) => ruleOf(code.marks, mark), channel, bowl)
         : target.replay
-          ? new ObjectRun(target, channel, bowl)
+          ? new LoggedObjectRunner(target, channel, bowl)
           : unloggedRun(target, code, channel, bowl);
     this.run = run;
     this.#hasOtherPeople();
     // An agent catches up with the group's log in a separate, queued event. A logged object needs none, because it
     // replays that log in its first event.
-    if (run instanceof AgentRun) void this.#queue(run.reset());
+    if (run instanceof GroupAgentRunner) void this.#queue(run.reset());
     return run;
   }
 

@@ -10,12 +10,17 @@ import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { failure } from '../../wrapper/object/replica.ts';
 import { andThen, attempt } from '../../wrapper/object/maybe-promise.ts';
 import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
-import { AgentRun } from './agent-run.ts';
-import type { RuleOf } from './agent-run.ts';
+import { GroupAgentRunner } from './agent-runner.ts';
+import type { RuleOf } from './agent-runner.ts';
 import type { AppChannel } from './app-channel.ts';
 import { payloadOf } from './app-message-codec.ts';
 
-export function unloggedRun(target: CheckedObject, code: StaticSettings, channel: AppChannel, bowl: Bowl): AgentRun {
+export function unloggedRun(
+  target: CheckedObject,
+  code: StaticSettings,
+  channel: AppChannel,
+  bowl: Bowl,
+): GroupAgentRunner {
   const { schemas, methods } = target;
   const invoke = (method: string, data: unknown, by: PeerId): MaybePromise<unknown> => {
     run.isInside = true;
@@ -42,6 +47,6 @@ export function unloggedRun(target: CheckedObject, code: StaticSettings, channel
         : undefined,
   };
   const ruleOf: RuleOf = (mark) => (schemas.has(mark) ? { schema: schemas.get(mark)!, repeat: true } : undefined);
-  const run: AgentRun = new AgentRun(agent, code, ruleOf, channel, bowl);
+  const run: GroupAgentRunner = new GroupAgentRunner(agent, code, ruleOf, channel, bowl);
   return run;
 }

@@ -7,7 +7,7 @@ import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import type { ValueChange, Store } from '../../store/store.ts';
-import { SavedView } from './saved-view.ts';
+import { SavedValuesView } from './saved-values-view.ts';
 
 export interface DurableValuesPort {
   readonly store: Pick<Store, 'append' | 'readAgent'>;
@@ -38,7 +38,7 @@ export class DurableValues {
   readonly #port: DurableValuesPort;
   /** The callbacks for recovery from a failed write. Set them before the first {@link commit}. */
   events!: DurableValuesEvents;
-  #view: SavedView;
+  #view: SavedValuesView;
   /** For each write in progress, in order: the callbacks that wait for it. */
   readonly #pendingCommits: Done[][] = [];
   /**
@@ -54,7 +54,7 @@ export class DurableValues {
   private constructor(name: string, port: DurableValuesPort, saved: ReadonlyMap<string, Uint8Array>) {
     this.#name = name;
     this.#port = port;
-    this.#view = new SavedView(saved, port.limits.maxSavedBytes);
+    this.#view = new SavedValuesView(saved, port.limits.maxSavedBytes);
   }
 
   static async read(name: string, port: DurableValuesPort): Promise<DurableValues> {
@@ -144,7 +144,7 @@ export class DurableValues {
     if (this.#isClosed) return;
     try {
       const state = await this.#port.store.readAgent(this.#name);
-      this.#view = new SavedView(state?.saved ?? new Map(), this.#port.limits.maxSavedBytes);
+      this.#view = new SavedValuesView(state?.saved ?? new Map(), this.#port.limits.maxSavedBytes);
       this.#isReloading = false;
       this.events.reloaded(cause);
       this.#resume();

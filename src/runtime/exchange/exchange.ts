@@ -29,8 +29,8 @@ import { FreeRiderDetector } from './free-riders.ts';
 import { RumorSender } from './rumor-sender.ts';
 import type { SenderConfig, SenderPort, Tracer } from './rumor-sender.ts';
 import { WantedRumors } from './wanted-rumors.ts';
-import { routeOf } from './rumor-route.ts';
-import type { RumorRoute } from './rumor-route.ts';
+import { routeOf } from './delivery-diagnostics.ts';
+import type { RumorRoute } from './delivery-diagnostics.ts';
 import {
   ACK,
   ACK_DELAY_MS,

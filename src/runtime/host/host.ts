@@ -25,7 +25,7 @@ import { accessOf, isOpenPath, refusalFor } from './subscriptions/access.ts';
 import type { RumorSubscriberTracker } from './subscriptions/rumor-subscriber-tracker.ts';
 import { maxWireBytes, OutgoingFact } from './subscriptions/outgoing-fact.ts';
 import { Subscriber } from './subscriptions/incoming-subscriptions.ts';
-import type { Watch, WatchName } from './subscriptions/watches.ts';
+import type { Watch, WatchName } from './subscriptions/outgoing-subscriptions.ts';
 import { TurnScheduler } from './turn-scheduler.ts';
 
 /** The exchange loads on demand, because only agents that gossip need it. */

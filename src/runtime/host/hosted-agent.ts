@@ -15,7 +15,7 @@ import type { Access } from './subscriptions/access.ts';
 import { RumorSubscriberTracker } from './subscriptions/rumor-subscriber-tracker.ts';
 import { Subscriptions } from './subscriptions/incoming-subscriptions.ts';
 import type { Subscriber } from './subscriptions/incoming-subscriptions.ts';
-import { Watches } from './subscriptions/watches.ts';
+import { OutgoingSubscriptions } from './subscriptions/outgoing-subscriptions.ts';
 import type { TurnTaker } from './turn-scheduler.ts';
 
 /** An agent's callbacks into the host. */
@@ -42,7 +42,7 @@ export class HostedAgent implements TurnTaker {
   /** Stores and floods the agent's rumors; `undefined` unless the agent gossips. */
   readonly rumors: AgentRumors | undefined;
   readonly subscriptions: Subscriptions = new Subscriptions();
-  readonly watches: Watches = new Watches();
+  readonly watches: OutgoingSubscriptions = new OutgoingSubscriptions();
   readonly listeners: RumorSubscriberTracker = new RumorSubscriberTracker();
   readonly #node: HostPort;
   readonly #host: AgentHost;

@@ -9,7 +9,7 @@ import { isDamage, storeError, VIEW } from './level-helpers.ts';
 import type { Database } from './level-helpers.ts';
 import { hasChecksum, kindOf, LAST_KEY, logPosition, NEWEST_SCHEMA, SCHEMA_KEY } from './key-layout.ts';
 import { withoutChecksum } from './checksum.ts';
-import type { Rescue } from './rescue-report.ts';
+import type { Rescue } from './corruption-report.ts';
 
 /**
  * Repairs the database in place.

@@ -4,7 +4,7 @@ import type { Observer } from 'rxjs';
 import { attachmentsIn } from '../../groups/files/attachment.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
 import type { Group, GroupEvent, Message as Said, Person as Member } from '../../groups/group.ts';
-import { offlineText } from '../../groups/keepers/client/offline-delivery-text.ts';
+import { offlineText } from '../../groups/keepers/client/keeper-status-text.ts';
 import { rolesOf } from '../../node/control/role-changes.ts';
 import { eventText } from './group-texts.ts';
 import type { DeliveryView, GroupView, MessageView } from './page-protocol.ts';

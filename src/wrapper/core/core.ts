@@ -18,7 +18,7 @@ import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameC
 import type { GossipConfig } from '../config.ts';
 import { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { Refusal } from './known-peers.ts';
-import { Context } from './context.ts';
+import { GossipContext } from './gossip-context.ts';
 import type { HeldRoute } from './held-rumors.ts';
 import { PeerSourceWatches } from './peer-source-watches.ts';
 import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.ts';
@@ -75,7 +75,7 @@ type RumorInput<Body> = Extract<
 >;
 
 export class GossipCore<Body> {
-  readonly #context: Context<Body>;
+  readonly #context: GossipContext<Body>;
   readonly #passing: ProxyPassing<Body>;
   readonly #rumors: RumorPolicy<Body>;
   readonly #audience: HearTellEnforcement<Body>;
@@ -87,7 +87,7 @@ export class GossipCore<Body> {
     const { maxHops, given, hopsToPass = MIN_HOPS_TO_PASS, pinConfig = false } = setup;
     this.#setup = { maxHops, given, hopsToPass, pinConfig };
     this.#persisted = fromSaved(setup.persisted);
-    this.#context = new Context(setup, this.#inEffect().config);
+    this.#context = new GossipContext(setup, this.#inEffect().config);
     this.#passing = new ProxyPassing(this.#context, setup, setup.held);
     this.#rumors = new RumorPolicy(this.#context, this.#passing, setup, setup.quarantined);
     this.#audience = new HearTellEnforcement(this.#context);

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
-import type { Context } from './context.ts';
+import type { GossipContext } from './gossip-context.ts';
 
 /** The reason for refusing or ending a subscription that the policy does not allow (Urbit's word). */
 export const FORBIDDEN = 'gossip-forbidden';
@@ -12,7 +12,7 @@ export const FORBIDDEN = 'gossip-forbidden';
 const KICKED_RETRY_MS = 15_000;
 
 export class HearTellEnforcement<Body> {
-  readonly #context: Context<Body>;
+  readonly #context: GossipContext<Body>;
   /** Known peers whose subscription the policy refused or ended. */
   readonly #refused: Set<PeerId> = new Set();
   /**
@@ -21,7 +21,7 @@ export class HearTellEnforcement<Body> {
    */
   readonly #askedAgainMs: Map<PeerId, number> = new Map();
 
-  constructor(context: Context<Body>) {
+  constructor(context: GossipContext<Body>) {
     this.#context = context;
   }
 

@@ -4,14 +4,14 @@
  */
 import type { GossipConfig } from '../config.ts';
 import type { HearTellEnforcement } from './hear-tell-enforcement.ts';
-import type { Context } from './context.ts';
+import type { GossipContext } from './gossip-context.ts';
 import type { RequestedOverlayRole, PalsList } from './inputs-and-effects.ts';
 
 /** The delay before retrying a refused watch of this node's pals agent or overlay (Urbit's value for pals). */
 const LOCAL_RETRY_MS = 60_000;
 
 export class PeerSourceWatches<Body> {
-  readonly #context: Context<Body>;
+  readonly #context: GossipContext<Body>;
   readonly #audience: HearTellEnforcement<Body>;
   /**
    * The lists of the pals agent (`targets`, `leeches`) to which it refused a subscription, and whose retry timer is
@@ -21,7 +21,7 @@ export class PeerSourceWatches<Body> {
   /** The watch of the overlay was refused, and its retry timer is running. */
   #overlayRetry = false;
 
-  constructor(context: Context<Body>, audience: HearTellEnforcement<Body>) {
+  constructor(context: GossipContext<Body>, audience: HearTellEnforcement<Body>) {
     this.#context = context;
     this.#audience = audience;
   }

@@ -8,7 +8,7 @@
  * rumor is lost. Until then the node behaves as if it had never seen the rumor. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { Context } from './context.ts';
+import type { GossipContext } from './gossip-context.ts';
 import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './proxy-passing-delays.ts';
 import { HeldRumors } from './held-rumors.ts';
 import type { HeldLimits, HeldRumor, HeldRoute } from './held-rumors.ts';
@@ -27,12 +27,12 @@ export type RestoredRumor<Body> = Pick<
 export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'>;
 
 export class ProxyPassing<Body> {
-  readonly #context: Context<Body>;
+  readonly #context: GossipContext<Body>;
   readonly #limits: HeldLimits;
   readonly #held: HeldRumors<Body>;
   readonly proxies: ProxySelector<Body>;
 
-  constructor(context: Context<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
+  constructor(context: GossipContext<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
     this.#context = context;
     this.#limits = limits;
     this.#held = new HeldRumors(limits);

@@ -7,7 +7,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Random } from '../../base/random.ts';
-import type { Context } from './context.ts';
+import type { GossipContext } from './gossip-context.ts';
 import type { HeldRumor } from './held-rumors.ts';
 
 /** How long a peer that refused to be a proxy is not asked again, in ms (our choice). */
@@ -47,14 +47,14 @@ interface Epoch {
 }
 
 export class ProxySelector<Body> {
-  readonly #context: Context<Body>;
+  readonly #context: GossipContext<Body>;
   readonly #random: Random;
   /** The peers that refused to be a proxy, each with the time until which it is not asked. */
   readonly #misses: Map<PeerId, number> = new Map();
   readonly #failures: Map<PeerId, { readonly count: number; readonly untilMs: number }> = new Map();
   #epoch: Epoch | undefined;
 
-  constructor(context: Context<Body>) {
+  constructor(context: GossipContext<Body>) {
     this.#context = context;
     this.#random = context.random;
   }

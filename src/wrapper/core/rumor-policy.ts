@@ -5,7 +5,7 @@
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../config.ts';
-import type { Context } from './context.ts';
+import type { GossipContext } from './gossip-context.ts';
 import { leaveMs } from './proxy-passing-delays.ts';
 import type { Input, Verdict } from './inputs-and-effects.ts';
 import type { ProxyPassing } from './proxy-passing.ts';
@@ -30,12 +30,12 @@ export const NEVER: Relaying = { delayMs: Infinity, leastReach: 0 };
 const AT_ONCE: Relaying = { delayMs: 0, leastReach: 0 };
 
 export class RumorPolicy<Body> {
-  readonly #context: Context<Body>;
+  readonly #context: GossipContext<Body>;
   readonly #passing: ProxyPassing<Body>;
   readonly #quarantine: Quarantine;
 
   constructor(
-    context: Context<Body>,
+    context: GossipContext<Body>,
     passing: ProxyPassing<Body>,
     limits: QuarantineLimits,
     quarantined: readonly QuarantineEntry[],

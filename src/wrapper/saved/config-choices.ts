@@ -2,7 +2,13 @@
 import { save } from '../../base/agent.ts';
 import type { Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { choicesIn, isConfigField, configPermissiveness, VERSIONS_KEY, versionsOf } from '../../marks/saved-config.ts';
+import {
+  choicesIn,
+  isConfigField,
+  configPermissiveness,
+  VERSIONS_KEY,
+  versionsOf,
+} from '../../marks/saved-gossip-config.ts';
 import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
 import type { Registers } from '../../base/trust-settings-crdt.ts';
 

@@ -1,6 +1,6 @@
 /** Blocks of app entries that a start leaves closed, and all that needs them later. */
 import { expect, test } from '@jest/globals';
-import { updatesForFiles } from '../../../src/groups/attachments/file-updates.ts';
+import { updatesForFiles } from '../../../src/groups/attachments/app-entries-as-messages.ts';
 import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/saved-group.ts';
 import { entryContentOf } from '../../../src/node/in-group/app-message-codec.ts';
 import { LaterCircle } from '../support/circle.ts';

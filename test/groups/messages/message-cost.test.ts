@@ -5,7 +5,7 @@ import { HearsayError } from '../../../src/base/errors.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import { FailureDetector } from '../../../src/groups/presence/failure-detector.ts';
 import { Keyring, linkTo } from '../../../src/groups/keys/group-crypto.ts';
-import { SavedView } from '../../../src/runtime/broadcast/saved-view.ts';
+import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-view.ts';
 import { Broadcast } from '../../../src/runtime/broadcast/broadcast.ts';
 import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
 import { Circle, NOW } from '../support/circle.ts';
@@ -66,7 +66,7 @@ describe('the sends of one turn', () => {
     const world = new Timed();
     const [ann, bob] = await world.group('Ann', 'Bob');
     const full = new HearsayError('HEARSAY_TOO_LARGE', { field: 'save', message: 'No room.' });
-    jest.spyOn(SavedView.prototype, 'check').mockImplementation((changes) => {
+    jest.spyOn(SavedValuesView.prototype, 'check').mockImplementation((changes) => {
       if (changes.some(({ value }) => value !== undefined && value.length > 5_000)) throw full;
     });
     const sends = ['one', 'x'.repeat(5_000), 'two'].map((text) => ann.trip.send(text));

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { SavedView } from '../../../src/runtime/broadcast/saved-view.ts';
+import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-view.ts';
 import { encodePayload } from '../../../src/marks/payload.ts';
 
-const view = (values: Record<string, unknown>, maxBytes = 1_000): SavedView =>
-  new SavedView(new Map(Object.entries(values).map(([key, value]) => [key, encodePayload(value)])), maxBytes);
+const view = (values: Record<string, unknown>, maxBytes = 1_000): SavedValuesView =>
+  new SavedValuesView(new Map(Object.entries(values).map(([key, value]) => [key, encodePayload(value)])), maxBytes);
 
 describe('saved values', () => {
   test('saved values read like a map', () => {

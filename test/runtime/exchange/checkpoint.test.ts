@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { checkpointBytes, decodeCheckpoint } from '../../../src/runtime/exchange/checkpoint.ts';
 import { checkpointIn } from '../../../src/runtime/exchange/journal-entries.ts';
 import { FRIEND } from '../../../src/runtime/exchange/topic-peers.ts';
-import { metricsOf } from '../../../src/runtime/exchange/rumor-route.ts';
+import { metricsOf } from '../../../src/runtime/exchange/delivery-diagnostics.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { isCheckpoint } from './support/disk.ts';
 import { idOf, settle, TestPeer } from './support/pair.ts';

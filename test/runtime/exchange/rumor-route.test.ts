@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { metricsOf } from '../../../src/runtime/exchange/rumor-route.ts';
+import { metricsOf } from '../../../src/runtime/exchange/delivery-diagnostics.ts';
 import { idOf, settle, TestPeer } from './support/pair.ts';
 
 /** The peers of a rumor, in one line each. */

@@ -11,7 +11,7 @@ import type { AnyLevel } from '../../../src/store/database/level-helpers.ts';
 import { logKey, SCHEMA_KEY, SCHEMA_VERSION } from '../../../src/store/database/key-layout.ts';
 import type { StoreLocation } from '../../../src/store/database/open-database.ts';
 import { setAside } from '../../../src/store/database/repair.ts';
-import type { Rescue } from '../../../src/store/database/rescue-report.ts';
+import type { Rescue } from '../../../src/store/database/corruption-report.ts';
 import { withChecksum } from '../../../src/store/database/checksum.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import type { Store } from '../../../src/store/store.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
-import { Context } from '../../../src/wrapper/core/context.ts';
+import { GossipContext } from '../../../src/wrapper/core/gossip-context.ts';
 import type { HeldRumor } from '../../../src/wrapper/core/held-rumors.ts';
 import { MAX_FAILURES, MAX_REMEMBERED, ProxySelector } from '../../../src/wrapper/core/proxy-selector.ts';
 import { ANN, BOB, NOW, peerOf, rumorOf } from './names.ts';
@@ -29,7 +29,7 @@ function rumorFrom(from: PeerId): HeldRumor<string> {
 /** @param seed one in whose first epoch we are not a diffuser */
 function proxiesAmong(peers: readonly PeerId[], seed: number | string = 1): ProxySelector<string> {
   const given = gossipConfig({ hops: 3, hear: 'anybody', tell: 'anybody', pass: 'stem' }, 15);
-  const context = new Context<string>({ our: ANN, maxHops: 15, given, random: seededRandom(seed) }, given);
+  const context = new GossipContext<string>({ our: ANN, maxHops: 15, given, random: seededRandom(seed) }, given);
   context.nowMs = NOW;
   for (const peer of peers) {
     context.peers.applyNeighbor('up', peer);

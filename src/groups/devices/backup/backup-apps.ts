@@ -1,7 +1,7 @@
 /** The apps in a backup: their saved values with the config, their timers, and their seen-sets. */
 import { ID_BYTES, isRumorId, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
-import { choicesIn, VERSIONS_KEY, versionsOf } from '../../../marks/saved-config.ts';
+import { choicesIn, VERSIONS_KEY, versionsOf } from '../../../marks/saved-gossip-config.ts';
 import { CALLS_PATH, CONFIG_PATH, HELD_PATH, isReserved, SEGMENTS_PATH } from '../../../marks/reserved-paths.ts';
 import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import { packSeen, unpackSeen } from '../../../store/seen/id-record.ts';

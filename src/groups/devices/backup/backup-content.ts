@@ -21,7 +21,7 @@ import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
 import { BOOK_KEY } from '../../../network/peers/addresses/address-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { EventChanges, Store } from '../../../store/store.ts';
-import { SavedView } from '../../../runtime/broadcast/saved-view.ts';
+import { SavedValuesView } from '../../../runtime/broadcast/saved-values-view.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 import { parseIp } from '../../../transport/address/ip.ts';
 import type { Identity } from '../../../transport/identity.ts';
@@ -170,7 +170,7 @@ async function inOneTopic(group: SavedGroup, store: Store): Promise<SavedGroup> 
 
 /** The peers that the user added. */
 export async function readFriends(store: Store): Promise<readonly Friend[]> {
-  const saved = new SavedView((await store.readAgent(PALS))?.saved ?? new Map(), Infinity);
+  const saved = new SavedValuesView((await store.readAgent(PALS))?.saved ?? new Map(), Infinity);
   return Array.from(savedPals(saved)).flatMap(([id, { lists }]) => (lists === null ? [] : [{ id, lists }]));
 }
 

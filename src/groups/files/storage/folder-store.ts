@@ -35,7 +35,7 @@ import { US } from './file-eviction.ts';
 import type { StoredFile } from './file-eviction.ts';
 import { closed } from '../file-errors.ts';
 import { FileLocks } from './file-locks.ts';
-import { chunksIn, expectSize, HashList } from '../source-reader.ts';
+import { chunksIn, expectSize, HashList } from '../file-chunker.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 import { unreadable } from '../io-errors.ts';
 

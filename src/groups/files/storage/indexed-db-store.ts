@@ -12,7 +12,7 @@ import { chunksOf, HASHES } from '../chunks.ts';
 import { US } from './file-eviction.ts';
 import type { StoredFile } from './file-eviction.ts';
 import { FileLocks } from './file-locks.ts';
-import { chunksIn, HashList } from '../source-reader.ts';
+import { chunksIn, HashList } from '../file-chunker.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 
 export { videoAddress } from '../streaming/video-worker-client.ts';

@@ -4,7 +4,7 @@
  * Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { isOfApp } from '../app-log.ts';
+import { isOfApp } from '../app-entry-log.ts';
 import { appliesTo, partsOfOrigin } from '../duplicate-messages.ts';
 import { idOf, isTakeBack } from '../message-log.ts';
 import type { Entry } from '../message-log.ts';

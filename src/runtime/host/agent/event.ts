@@ -6,7 +6,7 @@ import type { Agent, Bowl, Effects, Emission, MarkedData, ReadRumor, Sign } from
 import type { PeerId } from '../../../base/ids.ts';
 import type { Transaction } from '../state/transaction.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
-import type { Watch } from '../subscriptions/watches.ts';
+import type { Watch } from '../subscriptions/outgoing-subscriptions.ts';
 
 /** Called once, when the event is committed, refused or failed. */
 export type EventCallback = (refused?: string, error?: Error) => void;

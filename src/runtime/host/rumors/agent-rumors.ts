@@ -9,8 +9,8 @@ import type { Effect, PublishEffect, ReadRumor, Report, Seen } from '../../../ba
 import { Alarm } from '../../../base/util/alarm.ts';
 import { Exchange } from '../../exchange/exchange.ts';
 import type { Peer } from '../../exchange/peer.ts';
-import { metricsOf, waitingFor } from '../../exchange/rumor-route.ts';
-import type { RumorRoute } from '../../exchange/rumor-route.ts';
+import { metricsOf, waitingFor } from '../../exchange/delivery-diagnostics.ts';
+import type { RumorRoute } from '../../exchange/delivery-diagnostics.ts';
 import type { Explanation, PeerExplanation, Trace } from '../../../base/delivery-explanation.ts';
 import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';

@@ -4,7 +4,7 @@
  */
 import type { Explanation, PeerExplanation, WhyNot } from '../../../base/delivery-explanation.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import type { RumorRoute } from '../../exchange/rumor-route.ts';
+import type { RumorRoute } from '../../exchange/delivery-diagnostics.ts';
 
 export interface ExplainPort {
   readonly our: PeerId;

@@ -8,8 +8,8 @@ import type { CommitCallback, SavedAgent, Store } from '../../../store/store.ts'
 import { overloaded } from '../agent/errors.ts';
 import type { EndedEvent } from '../agent/event.ts';
 import { effectList } from './check-effects.ts';
-import { Commits } from './commits.ts';
-import { SavedView } from '../../broadcast/saved-view.ts';
+import { GroupCommit } from './group-commit.ts';
+import { SavedValuesView } from '../../broadcast/saved-values-view.ts';
 import { Timers } from './timers.ts';
 import { CheckedSave, transaction } from './transaction.ts';
 import type { Transaction } from './transaction.ts';
@@ -27,13 +27,13 @@ export class AgentState {
   readonly #name: string;
   readonly #port: AgentStatePort;
   readonly #timers: Timers;
-  readonly #commits: Commits;
-  #saved: SavedView;
+  readonly #commits: GroupCommit;
+  #saved: SavedValuesView;
 
   /**
    * @param fire called when a timer is due. Before running the agent's `onWake`, check with {@link wake} that the timer
    *   was not replaced or cancelled meanwhile
-   * @param ended called for each event once its commit has succeeded or failed. See {@link Commits}
+   * @param ended called for each event once its commit has succeeded or failed. See {@link GroupCommit}
    */
   constructor(
     name: string,
@@ -46,8 +46,8 @@ export class AgentState {
     this.#name = name;
     this.#port = port;
     this.#timers = new Timers(clock, fire);
-    this.#commits = new Commits(name, store, limits, keepsRumors, ended, (report) => port.report(report));
-    this.#saved = new SavedView(state?.saved ?? new Map(), limits.maxSavedBytes);
+    this.#commits = new GroupCommit(name, store, limits, keepsRumors, ended, (report) => port.report(report));
+    this.#saved = new SavedValuesView(state?.saved ?? new Map(), limits.maxSavedBytes);
   }
 
   get saved(): ReadonlyMap<string, unknown> {
@@ -152,6 +152,6 @@ export class AgentState {
 
   /** Replaces the values in RAM by those that were read from disk. */
   reload(state: SavedAgent | undefined): void {
-    this.#saved = new SavedView(state?.saved ?? new Map(), this.#port.limits.maxSavedBytes);
+    this.#saved = new SavedValuesView(state?.saved ?? new Map(), this.#port.limits.maxSavedBytes);
   }
 }

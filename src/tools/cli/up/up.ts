@@ -28,7 +28,7 @@ import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
 import type { UpOptions } from './options.ts';
 import { randomMessage } from './random-message.ts';
-import { UpReport } from './report.ts';
+import { ConsoleOutput } from './console-output.ts';
 import { settingsAgent } from './settings-agent.ts';
 import type { PeerLists, UpSettings } from './settings-agent.ts';
 
@@ -52,7 +52,7 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
   try {
     const options = await nodeOptions(given, dir);
     controlPath(dir); // Throws if the path is too long, before the node creates the directory.
-    const report = new UpReport(terminal, given.json, options.bootstrap ?? []);
+    const report = new ConsoleOutput(terminal, given.json, options.bootstrap ?? []);
     for (const text of await passwordWarnings(given.passwordFile, options.password)) report.warn(text);
     const node = await createNode({ ...options, ...(given.verbose === true && { logger: verboseLogger(terminal) }) });
     try {
@@ -86,7 +86,7 @@ class UpSession {
   readonly #given: UpOptions;
   readonly #dir: string;
   readonly #terminal: Terminal;
-  readonly #report: UpReport;
+  readonly #report: ConsoleOutput;
   readonly #shutdown: Shutdown;
   readonly #listeners$ = new ReplaySubject<void>(1);
   #sentAll = true;
@@ -96,7 +96,7 @@ class UpSession {
     given: UpOptions,
     dir: string,
     terminal: Terminal,
-    report: UpReport,
+    report: ConsoleOutput,
     shutdown: Shutdown,
   ) {
     this.#node = node;

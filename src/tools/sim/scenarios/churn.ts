@@ -5,8 +5,8 @@
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-stats.ts';
-import { cycleMs, grownNetwork, joinThrough } from './common.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { cycleMs, grownNetwork, joinThrough } from './scenario-setup.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 
 /** The figures of `churn`. All but `reliabilityMean` describe the overlay at the end. */
 export interface ChurnFigures {

@@ -5,8 +5,8 @@ import { sample } from '../../../network/hyparview/random-choice.ts';
 import { flood, giantShare } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { TraceHash } from '../trace-hash.ts';
-import { cycleMs, grownNetwork } from './common.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { cycleMs, grownNetwork } from './scenario-setup.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 
 export interface Crash {
   readonly share: number;

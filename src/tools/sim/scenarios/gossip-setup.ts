@@ -9,8 +9,8 @@ import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import { randomLatency } from '../gossip/latencies.ts';
 import { GossipNetwork } from '../gossip/gossip-network.ts';
 import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
-import { grownNetwork } from './common.ts';
-import type { ScenarioOptions } from './common.ts';
+import { grownNetwork } from './scenario-setup.ts';
+import type { ScenarioOptions } from './scenario-setup.ts';
 
 /** The number of shuffle intervals after which the overlay's metrics hardly change. */
 const SETTLE_CYCLES = 10;

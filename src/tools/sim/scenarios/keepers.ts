@@ -9,9 +9,9 @@ import type { PeerId } from '../../../base/ids.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
 import { KeeperNetwork, SimulatedClient, HonestKeeper } from '../keepers/keeper-network.ts';
-import { bytesOf, dataIn, PLAIN } from '../keepers/plain-codec.ts';
+import { bytesOf, dataIn, PLAIN } from '../keepers/unencrypted-codec.ts';
 import { TraceHash } from '../trace-hash.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 
 /**
  * The results of the scenario `keepers`. Each share is out of all expected deliveries, which are one for each message

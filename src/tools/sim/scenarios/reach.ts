@@ -4,7 +4,7 @@
  */
 import { seededRandom } from '../../../base/random.ts';
 import { flood, graphOf } from '../graph-stats.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 /**

@@ -8,8 +8,8 @@ import type { NodeIndex } from '../overlay-node-types.ts';
 import { Heap } from '../heap.ts';
 import { Latencies } from '../latencies.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
-import { grownNetwork } from './common.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { grownNetwork } from './scenario-setup.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 
 export interface SybilsFigures {
   /** Share of the honest nodes that a message reaches in the first minute after the attackers stop forwarding. */

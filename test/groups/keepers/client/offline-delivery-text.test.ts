@@ -1,7 +1,7 @@
 /** What people read about friends who keep for their groups. */
 import { expect, test } from '@jest/globals';
 import type { Attachment, Group, Keeper, Person } from '../../../../src/index.ts';
-import { offlineText } from '../../../../src/groups/keepers/client/offline-delivery-text.ts';
+import { offlineText } from '../../../../src/groups/keepers/client/keeper-status-text.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 const keeper = (name: string, hasAll = true): Keeper => ({ id: name as PeerId, ...(name !== 'x' && { name }), hasAll });

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { AgentInput } from '../../../../src/runtime/host/agent/event.ts';
-import { Commits } from '../../../../src/runtime/host/state/commits.ts';
+import { GroupCommit } from '../../../../src/runtime/host/state/group-commit.ts';
 import { NOTHING } from '../../../../src/runtime/host/state/transaction.ts';
 import type { Transaction } from '../../../../src/runtime/host/state/transaction.ts';
 import type { PeerId, RumorId } from '../../../../src/base/ids.ts';
@@ -23,7 +23,7 @@ function slow(
   bounds: Partial<NodeLimits> = {},
   isOneTurn = false,
 ): {
-  commits: Commits;
+  commits: GroupCommit;
   appended: EventChanges[];
   dones: ((error?: Error) => void)[];
   log: string[];
@@ -34,7 +34,7 @@ function slow(
     appended.push(changes);
     dones.push(done);
   };
-  const commits = new Commits(
+  const commits = new GroupCommit(
     'app',
     { append } as unknown as Store,
     nodeLimits(bounds),

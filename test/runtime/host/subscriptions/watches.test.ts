@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from '@jest/globals';
-import { Watches } from '../../../../src/runtime/host/subscriptions/watches.ts';
-import type { Watch } from '../../../../src/runtime/host/subscriptions/watches.ts';
+import { OutgoingSubscriptions } from '../../../../src/runtime/host/subscriptions/outgoing-subscriptions.ts';
+import type { Watch } from '../../../../src/runtime/host/subscriptions/outgoing-subscriptions.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 const NAME = { wire: '/w', peer: 'a'.repeat(64) as PeerId, agent: 'radio' };
 
-let watches: Watches;
+let watches: OutgoingSubscriptions;
 let ended: string[];
 beforeEach(() => {
-  watches = new Watches();
+  watches = new OutgoingSubscriptions();
   ended = [];
 });
 

@@ -8,8 +8,8 @@ import {
   predecessorIsOrigin,
   qualityOf,
   suspects,
-} from '../../../../src/tools/sim/gossip/first-spy.ts';
-import type { Adversary } from '../../../../src/tools/sim/gossip/first-spy.ts';
+} from '../../../../src/tools/sim/gossip/first-spy-estimator.ts';
+import type { Adversary } from '../../../../src/tools/sim/gossip/first-spy-estimator.ts';
 import { randomLatency } from '../../../../src/tools/sim/gossip/latencies.ts';
 import { SimulatedRumor } from '../../../../src/tools/sim/gossip/simulated-rumor.ts';
 

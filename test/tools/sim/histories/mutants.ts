@@ -24,7 +24,7 @@ const REMOVES_ONLY_WHAT_SHOWS = [
   change('groups/membership/base-roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
 ];
 const CACHES_HANDLES = change(
-  'groups/devices/my-groups.ts',
+  'groups/devices/group-list-sync.ts',
   'const handle = await this.#port.running.openForFriends(name);\n    this.#wereOpen',
   'const handle = await ((this.cached ??= {})[id] ??= this.#port.running.openForFriends(name));\n    this.#wereOpen',
 );
@@ -77,7 +77,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '!isUnanswered(grant)',
       ),
       change(
-        'groups/devices/device-differences.ts',
+        'groups/devices/device-membership-diff.ts',
         '!group.members.has(device)',
         '!group.isIn(device) && group.members.get(device)?.person !== group.members.get(our).person',
       ),
@@ -90,7 +90,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       CACHES_HANDLES,
       change(
-        'groups/devices/my-groups.ts',
+        'groups/devices/group-list-sync.ts',
         'if (this.#port.directory.groups.has(name)) all.push',
         'if (handle?.isClosed === false) all.push',
       ),
@@ -122,11 +122,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'A private group merges into a friend’s group of the same name',
     changes: [
       change(
-        'groups/devices/my-groups.ts',
+        'groups/devices/group-list-sync.ts',
         " || !this.#devices.members.members.has(other.creator)) return 'no';",
         ") return 'no';",
       ),
-      change('groups/devices/my-groups.ts', 'isSame && this.#isPrivate(shell) &&', 'isSame &&'),
+      change('groups/devices/group-list-sync.ts', 'isSame && this.#isPrivate(shell) &&', 'isSame &&'),
     ],
     checker: 'only-members-read',
     ignored: ['private-stays-private'],
@@ -161,7 +161,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Unread is a position in the history, so a late message is never unread',
     changes: [
       change(
-        'groups/history/personal-state.ts',
+        'groups/history/read-marks-and-mutes.ts',
         'return this.#port.history.othersWhere((entry) => isAfter(this.#marks, entry) && isAfter(this.#baseline, entry));',
         `const { history } = this.#port;
         const isRead = ({ id }) => Object.entries({ ...this.#baseline, ...this.#marks }).some(([author, last]) => id.startsWith(author) && Number(/\\d+$/.exec(id)) <= last);

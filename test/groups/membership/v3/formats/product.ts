@@ -1,7 +1,7 @@
 /** Generates docs/protocol/formats.json with the product's code, whose random bytes come from each input. */
 import { jest } from '@jest/globals';
 import { primitives } from '../../../../../src/base/crypto/index.ts';
-import { chunksIn, HashList } from '../../../../../src/groups/files/source-reader.ts';
+import { chunksIn, HashList } from '../../../../../src/groups/files/file-chunker.ts';
 import { seal as sealParcel } from '../../../../../src/groups/files/transfer-encryption.ts';
 import { contextOf, idOfGroup, topicOf, type GroupCredentials } from '../../../../../src/groups/keys/credentials.ts';
 import { GroupCore } from '../../../../../src/groups/core/group-core.ts';

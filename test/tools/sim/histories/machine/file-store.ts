@@ -2,7 +2,7 @@
 import { HASHES } from '../../../../../src/groups/files/chunks.ts';
 import { US } from '../../../../../src/groups/files/storage/file-eviction.ts';
 import type { FileSource, FileStore } from '../../../../../src/groups/files/storage/file-store.ts';
-import { chunksIn, HashList } from '../../../../../src/groups/files/source-reader.ts';
+import { chunksIn, HashList } from '../../../../../src/groups/files/file-chunker.ts';
 import type { Disk, FileOnDisk } from './disk.ts';
 import { machine } from './machine.ts';
 

@@ -3,7 +3,7 @@
  * that still wait to be copied into the log from a replaced private group.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { isOfApp } from '../messages/app-log.ts';
+import { isOfApp } from '../messages/app-entry-log.ts';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import { discardFiles } from '../attachments/merge-orphaned-files.ts';
 import type { GroupCore } from '../core/group-core.ts';

@@ -47,7 +47,7 @@ export function isOfApp({ changes }: { readonly changes?: { readonly id: string 
   return changes?.id.startsWith(APP_ENTRY) === true;
 }
 
-export class AppLog<E extends Logged> {
+export class AppEntryLog<E extends Logged> {
   /**
    * The decoded app entries by author, sorted by sequence number. Entries in storage blocks that have not been decoded
    * yet are absent, but each author's last entry is always here.

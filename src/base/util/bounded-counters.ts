@@ -10,7 +10,7 @@ import { keepNewest } from './fifo-eviction.ts';
  */
 const MAX_KEYS = 1_000;
 
-export class Tally {
+export class BoundedCounters {
   readonly #counts = new Map<string, number>();
 
   /** Increments the counter of `key`. @returns the new count */

@@ -20,7 +20,7 @@ import { newSession, payloadOf } from './app-message-codec.ts';
 
 type Result = MaybePromise<readonly Effect[]>;
 
-export class ObjectRun implements GroupRun {
+export class LoggedObjectRunner implements GroupRun {
   readonly #target: CheckedObject;
   readonly #channel: AppChannel;
   readonly #calls: LoggedCalls;

@@ -10,7 +10,7 @@ import type { PeerId } from '../base/ids.ts';
 type Unacknowledged = ReadonlyMap<PeerId, number>;
 type Wait = (done: () => void) => void;
 
-export class ClosingWaits {
+export class ShutdownDrain {
   readonly #host: Host;
   readonly #clock: Clock;
   readonly #timeoutMs: number;

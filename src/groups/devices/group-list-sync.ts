@@ -22,9 +22,9 @@ import { groupKey, isTooOld, groupEntries, speaks, withoutGroup } from './device
 import type { GroupEntry } from './device-map-groups.ts';
 import { DEVICE, leftKey, STATE, stateKey } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';
-import { differencesIn, withDependentDevices } from './device-differences.ts';
+import { differencesIn, withDependentDevices } from './device-membership-diff.ts';
 
-export interface MyGroupsPort {
+export interface GroupListSyncPort {
   readonly our: PeerId;
   readonly name: string;
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export interface MyGroupsPort {
   readonly running: RunningGroups;
 }
 
-/** The view that {@link MyGroups} needs of the device group, which is the hidden group of the user's own devices. */
+/** The view that {@link GroupListSync} needs of the device group, which is the hidden group of the user's own devices. */
 export interface DeviceGroupView {
   readonly members: MembershipLog;
   /** The user's current devices, without backup keys. */
@@ -69,8 +69,8 @@ const FAILURES = {
   'not-linked': 'a device of yours could not be let into this group',
 } as const;
 
-export class MyGroups {
-  readonly #port: MyGroupsPort;
+export class GroupListSync {
+  readonly #port: GroupListSyncPort;
   readonly #map: DeviceMap;
   readonly #devices: DeviceGroupView;
   /**
@@ -85,7 +85,7 @@ export class MyGroups {
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
 
-  constructor(port: MyGroupsPort, map: DeviceMap, ownDevices: DeviceGroupView) {
+  constructor(port: GroupListSyncPort, map: DeviceMap, ownDevices: DeviceGroupView) {
     [this.#port, this.#map, this.#devices] = [port, map, ownDevices];
     const { running } = port;
     running.opened$.pipe(takeUntil(this.#closed$)).subscribe(() => this.#hasSiblings && ownDevices.changed());

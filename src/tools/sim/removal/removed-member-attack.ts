@@ -5,7 +5,7 @@
  */
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
-import type { ScenarioOutcome, ScenarioOptions } from '../scenarios/common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from '../scenarios/scenario-setup.ts';
 import { TraceHash } from '../trace-hash.ts';
 import { garbage, SimulatedKeeper, syncAll, SimulatedMember } from './simulated-member.ts';
 

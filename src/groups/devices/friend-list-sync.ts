@@ -6,8 +6,8 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { encodePayload } from '../../marks/payload.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
-import { takeCause } from './friend-change-causes.ts';
-import type { FriendChangeCause } from './friend-change-causes.ts';
+import { takeCause } from './automatic-pal-changes.ts';
+import type { FriendChangeCause } from './automatic-pal-changes.ts';
 import { groupTag } from './lost-devices-of-friends.ts';
 import { DEVICES } from './me-agent.ts';
 import { endedKey, PAL, VIA } from './device-map.ts';
@@ -15,7 +15,7 @@ import type { DeviceMap } from './device-map.ts';
 import { isRemoval, MAX_COVERED } from './signed-device-lists.ts';
 import type { SignedDeviceList } from './signed-device-lists.ts';
 
-export interface MyFriendsPort {
+export interface FriendListSyncPort {
   readonly our: PeerId;
   readonly pals: PalsHandle;
   readonly peers: RemoteAgents;
@@ -59,8 +59,8 @@ const DROPPED = 'dropped/';
 /** The most connected peers to remember: as many as a node has links (our choice). */
 const MAX_LINKS = 256;
 
-export class MyFriends {
-  readonly #port: MyFriendsPort;
+export class FriendListSync {
+  readonly #port: FriendListSyncPort;
   readonly #map: DeviceMap;
   readonly #ours: () => OwnDeviceState;
   /** Peers that have connected, and may still be connected. */
@@ -71,7 +71,7 @@ export class MyFriends {
   /** The user's devices at the latest {@link reconcile}. */
   #inside: readonly PeerId[] = [];
 
-  constructor(port: MyFriendsPort, map: DeviceMap, ours: () => OwnDeviceState) {
+  constructor(port: FriendListSyncPort, map: DeviceMap, ours: () => OwnDeviceState) {
     this.#port = port;
     this.#map = map;
     this.#ours = ours;

@@ -4,7 +4,7 @@ import type { AnyLinks } from '../transport/links/links.ts';
 import type { LinksOptions } from '../transport/links/options.ts';
 
 /** The dependencies that a simulation injects into a node, to be deterministic and to skip link cryptography. */
-export interface NodeSurroundings {
+export interface InjectedDependencies {
   readonly random: Random;
   readonly makeLinks: (options: LinksOptions) => AnyLinks;
   readonly newSecret: () => Uint8Array;

@@ -2,7 +2,7 @@
 import type { GroupUpdate } from './group-update-types.ts';
 import type { EventOutcome } from './event-outcome.ts';
 
-export class CurrentEvent {
+export class EffectCollector {
   /** The wall clock when the event began, in ms since 1970. */
   nowMs: number;
   /**

@@ -10,7 +10,7 @@ import type { GossipEffect } from './inputs-and-effects.ts';
 /** The shared empty list. It is not frozen, because a loop over frozen and other arrays allocates in every step. */
 const NOTHING: readonly never[] = [];
 
-export class Context<Body> {
+export class GossipContext<Body> {
   readonly our: PeerId;
   readonly maxHops: number;
   /** The config given in code, before changes at run time. */
@@ -33,7 +33,7 @@ export class Context<Body> {
       given,
       random,
       trust,
-    }: Pick<Context<Body>, 'our' | 'maxHops' | 'given' | 'random'> & { readonly trust?: Trust | undefined },
+    }: Pick<GossipContext<Body>, 'our' | 'maxHops' | 'given' | 'random'> & { readonly trust?: Trust | undefined },
     config: GossipConfig,
   ) {
     this.our = our;

@@ -15,12 +15,12 @@ import {
   predecessorIsOrigin,
   qualityOf,
   suspects,
-} from '../gossip/first-spy.ts';
-import type { Adversary } from '../gossip/first-spy.ts';
+} from '../gossip/first-spy-estimator.ts';
+import type { Adversary } from '../gossip/first-spy-estimator.ts';
 import type { SimulatedRumor } from '../gossip/simulated-rumor.ts';
 import type { GossipNetwork, GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { TraceHash } from '../trace-hash.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 import type { Topology } from './gossip-setup.ts';
 

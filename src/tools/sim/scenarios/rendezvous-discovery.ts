@@ -11,8 +11,8 @@ import type { Actor, NodeIndex, SimulatedNode } from '../overlay-node-types.ts';
 import { componentSizes } from '../graph-stats.ts';
 import { HonestNode } from '../honest-node.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
-import { newNetwork } from './common.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import { newNetwork } from './scenario-setup.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 
 export interface StrangersFigures {
   /** Share of the topics whose members are all connected. */

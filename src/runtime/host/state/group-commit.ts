@@ -25,7 +25,7 @@ interface Batch {
 
 const COUNTS = ['published', 'received', 'relayed'] as const;
 
-export class Commits {
+export class GroupCommit {
   readonly #agent: string;
   readonly #store: Store;
   readonly #limits: NodeLimits;

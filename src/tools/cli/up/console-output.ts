@@ -7,7 +7,7 @@ import type { Terminal } from '../terminal.ts';
 /** The most distinct warnings that are retained for deduplication. Beyond this number, new ones are not printed. */
 const MAX_WARNINGS = 1_000;
 
-export class UpReport {
+export class ConsoleOutput {
   /** Looks up a peer's display name. Set once the node runs. */
   nameOf: (peer: string) => string | undefined = () => undefined;
   readonly #terminal: Terminal;

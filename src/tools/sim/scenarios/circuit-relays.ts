@@ -6,7 +6,7 @@ import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { RelayNetwork } from '../gossip/relay-network.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 export interface DoorsFigures {

@@ -5,7 +5,7 @@
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import { flood, graphOf } from '../graph-stats.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './common.ts';
+import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 /**

@@ -3,7 +3,7 @@ import { BehaviorSubject } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
 import type { KnownPerson, SyncState } from '../core/group-update-types.ts';
 
-export class ReportedState {
+export class MemberAndSyncState {
   /** All current and former members. */
   people: readonly KnownPerson[] = [];
   readonly sync$: BehaviorSubject<SyncState> = new BehaviorSubject<SyncState>({

@@ -21,7 +21,7 @@ export interface WatchName {
   readonly agent: string;
 }
 
-export class Watches {
+export class OutgoingSubscriptions {
   readonly #byName = new Map<string, Watch>();
 
   /**

@@ -9,7 +9,7 @@ import type { ValueChange } from '../../store/store.ts';
  * A live, read-only map. Values stay CBOR until they are first read, and are deeply frozen, because a change to them
  * would not be saved.
  */
-export class SavedView implements ReadonlyMap<string, unknown> {
+export class SavedValuesView implements ReadonlyMap<string, unknown> {
   readonly #bytes: Map<string, Uint8Array>;
   readonly #decoded: Map<string, unknown> = new Map();
   readonly #maxBytes: number;

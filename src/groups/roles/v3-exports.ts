@@ -1,7 +1,7 @@
 /** The code for the roles of group protocol v3, which `protocol-versions.ts` hands to the groups of that version. */
-import { proposalsOf } from './proposals.ts';
+import { proposalsOf } from './owner-proposals.ts';
 import { RoleEnforcement } from './role-enforcement.ts';
-import { REFUSALS } from './role-refusals.ts';
+import { REFUSALS } from './role-errors.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
 export interface RoleSupport {

@@ -41,7 +41,7 @@ const REVOCATIONS = '/~/group/revocations';
 
 export type RuleOf = (mark: string) => RuledMark | undefined;
 
-export class AgentRun implements GroupRun {
+export class GroupAgentRunner implements GroupRun {
   isInside = false;
   readonly #inner: Agent;
   readonly #settings: StaticSettings;
