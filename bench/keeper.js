@@ -15,11 +15,19 @@ import { setTimeout as after } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { filter, firstValueFrom } from 'rxjs';
 import { createNode } from '../dist/index.js';
-import { keeperDisk } from '../dist/groups/keepers/server/keeper-disk.js';
-import { KEEPER_STORE_LIMITS } from '../dist/groups/keepers/server/keeper-agent.js';
-import { KeeperStores } from '../dist/groups/keepers/server/keeper-stores.js';
-import { DEFAULT_NODE_LIMITS } from '../dist/base/limits.js';
-import { openStore } from '../dist/store/open-store.js';
+
+// The package exports none of these, and `dist` has no types for them.
+const built = (/** @type {string} */ path) => import(new URL(`../dist/${path}.js`, import.meta.url).href);
+/** @type {typeof import('../src/groups/keepers/server/keeper-disk.ts')} */
+const { keeperDisk } = await built('groups/keepers/server/keeper-disk');
+/** @type {typeof import('../src/groups/keepers/server/keeper-agent.ts')} */
+const { KEEPER_STORE_LIMITS } = await built('groups/keepers/server/keeper-agent');
+/** @type {typeof import('../src/groups/keepers/server/keeper-stores.ts')} */
+const { KeeperStores } = await built('groups/keepers/server/keeper-stores');
+/** @type {typeof import('../src/base/limits.ts')} */
+const { DEFAULT_NODE_LIMITS } = await built('base/limits');
+/** @type {typeof import('../src/store/open-store.ts')} */
+const { openStore } = await built('store/open-store');
 
 const GROUPS = 1_000;
 const FRIENDS = 10;
@@ -82,7 +90,7 @@ async function fill(dir) {
   const friends = Array.from({ length: FRIENDS }, () => hex(32));
   for (let number = 0; number < GROUPS; number += 1) {
     const shelf = hex(16);
-    /** @type {import('../dist/groups/keepers/server/keeper-stores.js').KeeperWrite[]} */
+    /** @type {import('../src/groups/keepers/server/keeper-stores.ts').KeeperWrite[]} */
     const changes = [];
     for (const [items = 0, bytes = 0] of CHAINS) {
       const chain = hex(8);
@@ -104,7 +112,7 @@ async function fill(dir) {
         before = tip;
       }
     }
-    await disk.write(changes);
+    await disk.write(changes, false);
   }
   await store.close();
   return `${shelves.count} groups of ${shelves.friends} friends, ${(shelves.bytes / 2 ** 20).toFixed(1)} MiB`;

@@ -5,7 +5,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { bundle } from './bundle.js';
 import { importsOfNode } from './on-demand.js';
-import { ignoreInternalDeclarations, removeComments } from './trim.js';
+import { removeComments, removeInternalDeclarations } from './trim.js';
 
 const root = new URL('..', import.meta.url);
 // No file of an earlier build must be published.
@@ -16,7 +16,7 @@ try {
     execSync(`tsc -p ${config}`, { cwd: fileURLToPath(root), stdio: 'inherit' });
   const dist = fileURLToPath(new URL('dist', root));
   removeComments(dist);
-  ignoreInternalDeclarations(dist);
+  removeInternalDeclarations(dist);
   await bundle();
   // After the bundle for Node, whose command loads some parts without a node.
   for (const [source, line] of await importsOfNode('.js'))

@@ -1,6 +1,6 @@
-// Leaves out of the package what no user reaches: comments in JavaScript, and declarations of internal modules.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, posix, sep } from 'node:path';
+// Leaves out of the package what no user reaches: comments in JavaScript, and declarations of internal types.
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, sep } from 'node:path';
 import ts from 'typescript';
 
 const filesIn = (folder, extension) =>
@@ -35,16 +35,62 @@ export function removeComments(dist) {
   }
 }
 
-/** Lists the declarations that no entry point imports in `dist/.npmignore`. They stay in `dist`, for the benchmarks. */
-export function ignoreInternalDeclarations(dist) {
-  const { exports, imports } = JSON.parse(readFileSync(join(dist, '../package.json'), 'utf8'));
-  const declarationOf = (path) => path.replace(/^\.\/dist\//, '').replace(/(\.d)?\.[jt]s$/, '.d.ts');
-  const reached = new Set(Object.values(exports).flatMap(({ types }) => (types ? declarationOf(types) : [])));
-  for (const name of reached)
-    for (const { fileName } of ts.preProcessFile(readFileSync(join(dist, name), 'utf8')).importedFiles) {
-      const targets = fileName.startsWith('.') ? [posix.join(name, '..', fileName)] : (imports[fileName] ?? []);
-      for (const target of Object.values(targets)) reached.add(declarationOf(target));
-    }
-  const internal = filesIn(dist, '.d.ts').filter((name) => !reached.has(name));
-  writeFileSync(join(dist, '.npmignore'), internal.map((name) => `/${name}\n`).join(''));
+/** The unit that is kept or removed as a whole: one name in an import or export, or else a top-level statement. */
+const unitOf = (node) =>
+  ts.findAncestor(node, (one) => ts.isImportOrExportSpecifier(one) || ts.isSourceFile(one.parent));
+const specifiersOf = ({ importClause, exportClause }) => (importClause?.namedBindings ?? exportClause)?.elements ?? [];
+
+/** @returns the entry points, and every file and unit that their types mention, directly or through others */
+function reachedFrom(entries, checker) {
+  const reached = new Set(entries);
+  const follow = (symbol) => {
+    for (const declaration of symbol?.declarations ?? [])
+      reached.add(ts.isSourceFile(declaration) ? declaration : unitOf(declaration));
+  };
+  const visit = (node) => {
+    if (ts.isIdentifier(node) || ts.isStringLiteral(node)) follow(checker.getSymbolAtLocation(node));
+    ts.forEachChild(node, visit);
+  };
+  for (const unit of reached)
+    if (ts.isImportOrExportSpecifier(unit))
+      follow(checker.getImmediateAliasedSymbol(checker.getSymbolAtLocation(unit.name)));
+    // A whole file is reached by `export *`, by `import *`, or as an entry point.
+    else if (ts.isSourceFile(unit))
+      for (const statement of unit.statements)
+        for (const part of specifiersOf(statement).length > 0 ? specifiersOf(statement) : [statement])
+          reached.add(part);
+    else visit(unit);
+  return reached;
+}
+
+/** @returns the reached part of a statement with its comments, or `''` */
+function reachedText(statement, reached) {
+  const all = specifiersOf(statement);
+  if (all.length === 0) return reached.has(statement) ? statement.getFullText() : '';
+  const names = all.filter((one) => reached.has(one)).map((one) => one.getText());
+  if (names.length === 0) return '';
+  const { text } = statement.getSourceFile();
+  return `${text.slice(statement.pos, all.pos)} ${names.join(', ')}${text.slice(all.end, statement.end)}`;
+}
+
+/**
+ * Tree-shakes the `.d.ts` files, from the `types` in package.json. Whole files are too coarse: a public interface often
+ * stands beside its implementation, whose imports lead to all internals.
+ */
+export function removeInternalDeclarations(dist) {
+  const { exports } = JSON.parse(readFileSync(join(dist, '../package.json'), 'utf8'));
+  const paths = filesIn(dist, '.d.ts').map((name) => join(dist, name));
+  const program = ts.createProgram(paths, { module: ts.ModuleKind.NodeNext, noLib: true, noResolve: true, types: [] });
+  const entries = Object.values(exports).flatMap(({ types }) =>
+    types ? program.getSourceFile(join(dist, '..', types)) : [],
+  );
+  const reached = reachedFrom(entries, program.getTypeChecker());
+  for (const path of paths) {
+    const file = program.getSourceFile(path);
+    if (reached.has(file)) continue;
+    const text = file.statements.map((statement) => reachedText(statement, reached)).join('');
+    if (text === '') rmSync(path);
+    // Without `export {}`, a `.d.ts` file also exports its private declarations.
+    else writeFileSync(path, `${text.trimStart()}\nexport {};\n`);
+  }
 }

@@ -1,11 +1,19 @@
 import { execFileSync, execSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@jest/globals';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+/** A module with a public interface, and an implementation that no public type mentions. */
+const MIXED = `import type { Secret } from './internal.ts';
+import type { Engine, Part } from './parts.ts';
+type Parts = readonly Part[];
+/** Public. */
+export interface Handle { readonly parts: Parts }
+export interface Implementation extends Handle { readonly engine: Engine; readonly secret: Secret }
+`;
 
 test('the npm package has the library and its documents, and nothing that only its developers need', () => {
   const listing = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
@@ -18,7 +26,7 @@ test('the npm package has the library and its documents, and nothing that only i
   const paths = files.map(({ path }) => path);
   expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/reference/cli.md']));
   expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([]);
-  expect(size).toBeLessThan(2_300_000);
+  expect(size).toBeLessThan(2_245_000);
 });
 
 test('a build has a command that runs, and ships neither comments in JavaScript nor internal declarations', async () => {
@@ -42,20 +50,28 @@ test('a build has a command that runs, and ships neither comments in JavaScript 
       .map((file) => file.replace(/^src\/|\.[jt]s$/g, ''))
       .filter((path) => path !== 'index');
     for (const path of named) stub(path);
-    stub('internal');
+    stub('internal', 'export type Secret = symbol;\n');
+    stub('mixed', MIXED);
+    stub('parts', 'export type Part = string;\nexport type Engine = number;\n');
     stub('public', '/** For editors. */\nexport const url: string = /* @__PURE__ */ String(`\n// text`);\n');
     stub(
       'index',
-      `export * from './public.ts';\nexport const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`,
+      `export * from './public.ts';\nexport type { Handle } from './mixed.ts';\nexport const parts = (): unknown => [${named.map((path) => `import('./${path}.ts')`).join()}];\n`,
     );
     writeFileSync(join(checkout, 'src/tools/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
     const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
     expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');
     const built = (path: string): string => readFileSync(join(checkout, 'dist', path), 'utf8');
-    const ignored = built('.npmignore').split('\n');
-    expect(['/internal.d.ts', '/public.d.ts', '/index.d.ts'].filter((path) => ignored.includes(path))).toEqual([
-      '/internal.d.ts',
-    ]);
+    expect(existsSync(join(checkout, 'dist/internal.d.ts'))).toBe(false);
+    expect(built('mixed.d.ts')).toBe(`import type { Part } from './parts.ts';
+type Parts = readonly Part[];
+/** Public. */
+export interface Handle {
+    readonly parts: Parts;
+}
+export {};
+`);
+    expect(built('parts.d.ts')).toBe('export type Part = string;\nexport {};\n');
     expect(built('public.js')).toBe('export const url = /* @__PURE__ */ String(`\n// text`);\n');
     expect(built('public.d.ts')).toContain('/** For editors. */');
   } finally {
