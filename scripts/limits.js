@@ -1,8 +1,10 @@
 // Makes the tables of docs/reference/limits.md from the constants in `src`, and the docstrings of src/base/limits.ts:
 //   npm run limits [-- --check]
 import { readFileSync, writeFileSync } from 'node:fs';
+import { posix } from 'node:path';
 import process from 'node:process';
 import { runInNewContext } from 'node:vm';
+import ts from 'typescript';
 
 /** Limits that are constants of other files: under each heading, a description and where the constant is. */
 const ELSEWHERE = {
@@ -193,19 +195,36 @@ const ELSEWHERE = {
 };
 
 const PAGE = new URL('../docs/reference/limits.md', import.meta.url);
-const textOf = (file) => readFileSync(new URL(`../src/${file}`, import.meta.url), 'utf8');
+const parsed = new Map();
 
-/** @returns the value of a constant, which may be made of others */
+/** @param file from `src` */
+function treeOf(file) {
+  const read = () => readFileSync(new URL(`../src/${file}`, import.meta.url), 'utf8');
+  if (!parsed.has(file)) parsed.set(file, ts.createSourceFile(file, read(), ts.ScriptTarget.Latest, true));
+  return parsed.get(file);
+}
+
+const isConstantName = (name) => name === name.toUpperCase();
+const nodesIn = (node) => [node, ...node.getChildren().flatMap(nodesIn)];
+
+/** @returns the value of a top-level constant, which may be imported, or made of others */
 function valueOf(file, name) {
-  const code = textOf(file).replace(/\/\*.*?\*\/|\/\/[^\n]*/gs, '');
-  const [, value] = new RegExp(`^(?:export )?const ${name}(?:: [^=]+)? = ([^;]+);`, 'm').exec(code) ?? [];
+  const { statements } = treeOf(file);
+  const isNamed = (node) => node.name.text === name;
+  const constants = statements.filter(ts.isVariableStatement).flatMap((one) => one.declarationList.declarations);
+  const value = constants.find(isNamed)?.initializer;
   if (value === undefined) {
-    const [, from] = new RegExp(`^import {[^}]*\\b${name}\\b[^}]*} from '([^']+)'`, 'm').exec(code) ?? [];
-    if (from === undefined) throw new Error(`src/${file} has no ${name}. Correct scripts/limits.js.`);
-    return valueOf(new URL(from, `file:///${file}`).pathname.slice(1), name);
+    const imports = statements.filter(ts.isImportDeclaration);
+    const imported = imports.flatMap((one) => one.importClause?.namedBindings?.elements ?? []).find(isNamed);
+    if (imported === undefined) throw new Error(`src/${file} has no ${name}. Correct scripts/limits.js.`);
+    const from = ts.findAncestor(imported, ts.isImportDeclaration).moduleSpecifier.text;
+    return valueOf(posix.join(file, '..', from), (imported.propertyName ?? imported.name).text);
   }
-  const others = [...new Set(value.match(/\b[A-Z][A-Z\d_]+\b/g))].map((other) => [other, valueOf(file, other)]);
-  return runInNewContext(`(${value})`, Object.fromEntries(others));
+  const others = nodesIn(value).filter((node) => ts.isIdentifier(node) && isConstantName(node.text));
+  return runInNewContext(
+    `(${value.getText()})`,
+    Object.fromEntries(others.map(({ text }) => [text, valueOf(file, text)])),
+  );
 }
 
 const BYTES = [
@@ -233,12 +252,10 @@ function shown(name, value) {
 
 /** @returns what the docstring of a field says to users */
 function docOf(name) {
-  const [, doc = ''] =
-    new RegExp(`/\\*\\*((?:(?!\\*/).)*)\\*/\\n  (?:readonly )?${name}: `, 's').exec(textOf('base/limits.ts')) ?? [];
-  return doc
-    .replace(/\n\s*\*/g, '')
-    .replace(/@defaultValue.*| \(our choice[^)]*\)/gs, '')
-    .replace(/ +/g, ' ')
+  const field = nodesIn(treeOf('base/limits.ts')).find((node) => node.name?.text === name && node.jsDoc !== undefined);
+  return (ts.getTextOfJSDocComment(field?.jsDoc.at(-1).comment) ?? '')
+    .replace(/\s+/g, ' ')
+    .replace(/ \(our choice[^)]*\)/g, '')
     .trim();
 }
 

@@ -2,33 +2,40 @@
  * Type tests. Each file in `cases` holds one claim; a line that must not compile names the diagnostic,
  * `// expect: TS2353`. Exactly those lines may fail, with exactly those codes.
  */
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { basename, join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
+import ts from 'typescript';
 import { compileErrors } from '../support/compile.ts';
+import { ROOT, sources } from '../support/sources.ts';
 
-const CASES = join(dirname(fileURLToPath(import.meta.url)), 'cases');
+const CASES = 'test/types/cases';
+const CLAIM = '// expect: ';
+
+const tokensOf = (node: ts.Node): readonly ts.Node[] =>
+  ts.isToken(node) ? [node] : node.getChildren().flatMap(tokensOf);
 
 /** The errors that a file claims, each as `line: TSxxxx`. */
-function expected(text: string): string[] {
-  return text.split('\n').flatMap((line, i) => {
-    const code = /\/\/ expect: (TS\d+)$/.exec(line)?.[1];
-    return code === undefined ? [] : [`${i + 1}: ${code}`];
-  });
+function expected(file: ts.SourceFile): string[] {
+  return tokensOf(file)
+    .flatMap(({ end }) => ts.getTrailingCommentRanges(file.text, end) ?? [])
+    .filter(({ pos }) => file.text.startsWith(CLAIM, pos))
+    .map(
+      ({ pos, end }) =>
+        `${file.getLineAndCharacterOfPosition(pos).line + 1}: ${file.text.slice(pos + CLAIM.length, end)}`,
+    );
 }
 
 describe('types', () => {
-  const texts = new Map(readdirSync(CASES).map((name) => [name, readFileSync(join(CASES, name), 'utf8')]));
-  const errors = compileErrors([...texts.keys()].map((name) => join(CASES, name)));
+  const claims = new Map(sources(CASES).map((file) => [basename(file.fileName), expected(file)]));
+  const errors = compileErrors([...claims.keys()].map((name) => join(ROOT, CASES, name)));
 
-  test.each([...texts])('%s has exactly the errors that it claims', (name, text) => {
-    const found = errors.flatMap((error) => error.split(`${join(CASES, name)}:`)[1]?.match(/^\d+: TS\d+/) ?? []);
-    expect(found).toEqual(expected(text));
+  test.each([...claims])('%s has exactly the errors that it claims', (name, claimed) => {
+    const found = errors.flatMap((error) => error.split(`${join(ROOT, CASES, name)}:`)[1]?.match(/^\d+: TS\d+/) ?? []);
+    expect(found).toEqual(claimed);
   });
 
   test('every file except two claims an error', () => {
-    const silent = [...texts].filter(([, text]) => expected(text).length === 0).map(([name]) => name);
+    const silent = [...claims].filter(([, claimed]) => claimed.length === 0).map(([name]) => name);
     expect(silent.sort()).toEqual(['compiles.ts', 'marks.fixture.ts']);
   });
 });

@@ -1,7 +1,7 @@
 /** The product's membership rules against reference.ts, on random histories. scripts/agreement.js runs more seeds. */
-import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { seededRandom } from '../../../../src/base/random.ts';
+import { sources, stringsPassed } from '../../../support/sources.ts';
 import { disagreements, explain, type Tally } from './agreement.ts';
 import { historyOf } from './histories.ts';
 import { outcomeOf } from './outcome.ts';
@@ -9,10 +9,8 @@ import { QUOTAS } from './reference.ts';
 
 /** The names that the reference gives to the rules of the page. */
 function ruleNames(): string[] {
-  const source = ['reference.ts', 'reference-statements.ts']
-    .map((file) => readFileSync(new URL(file, import.meta.url), 'utf8'))
-    .join('\n');
-  const named = [...source.matchAll(/rule\(\s*'([^']+)'/g)].map(([, name = '']) => name);
+  const files = ['reference.ts', 'reference-statements.ts'].map((file) => `test/groups/membership/v3/${file}`);
+  const named = stringsPassed(sources(...files), ['rule', '#rule']);
   return [...named, ...Object.keys(QUOTAS).map((row) => `quota: ${row}`)].sort();
 }
 
