@@ -37,7 +37,7 @@ export interface MessageFields {
    * copies with the same origin, the app sees only one.
    */
   readonly origin?: string | undefined;
-  /** The sequence number of the author's last app entry before this one, if there is any. See `app-log.ts`. */
+  /** The sequence number of the author's last app entry before this one, if there is any. See `app-entry-log.ts`. */
   readonly previousApp?: number | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
  * The control socket of a running node, for the `hearsay` command. Only the user who runs the node can open it.
- * `#control` in package.json picks this file on Node, and none.ts elsewhere.
+ * `#control` in package.json picks this file on Node, and browser-stub.ts elsewhere.
  */
 import { chmod, rm, stat } from 'node:fs/promises';
 import { createServer } from 'node:net';

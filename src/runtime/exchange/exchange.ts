@@ -404,7 +404,7 @@ export class Exchange<Rumor extends RelayTerms> {
     return slot < 0 ? undefined : routeOf(slot, this.#rumors, this.#peers, this.isSilent);
   }
 
-  /** The topic's peers, exposed for the diagnostics in `rumor-route.ts`. */
+  /** The topic's peers, exposed for the diagnostics in `delivery-diagnostics.ts`. */
   get peers(): TopicPeers {
     return this.#peers;
   }

@@ -27,7 +27,7 @@ import type { Topology } from './gossip-setup.ts';
 export interface PassFigures {
   /**
    * Share of the rumors whose author is identified by spies (colluding nodes) who know the topology and see one rumor
-   * at a time. gossip/first-spy.ts defines `recall` and `precision`.
+   * at a time. gossip/first-spy-estimator.ts defines `recall` and `precision`.
    */
   readonly recall: number;
   readonly precision: number;
