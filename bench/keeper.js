@@ -86,7 +86,7 @@ async function fill(dir) {
     damaged: (error) => console.error(error),
   });
   const disk = keeperDisk(store);
-  const shelves = new KeeperStores(KEEPER_STORE_LIMITS);
+  const stores = new KeeperStores(KEEPER_STORE_LIMITS);
   const friends = Array.from({ length: FRIENDS }, () => hex(32));
   for (let number = 0; number < GROUPS; number += 1) {
     const shelf = hex(16);
@@ -106,7 +106,7 @@ async function fill(dir) {
           mark,
           whole: 0,
         };
-        const outcome = shelves.put(/** @type {any} */ (friends[number % FRIENDS]), () => true, put, tip, Date.now());
+        const outcome = stores.put(/** @type {any} */ (friends[number % FRIENDS]), () => true, put, tip, Date.now());
         if (typeof outcome === 'string') throw new Error(outcome);
         changes.push(...outcome.changes);
         before = tip;
@@ -115,7 +115,7 @@ async function fill(dir) {
     await disk.write(changes, false);
   }
   await store.close();
-  return `${shelves.count} groups of ${shelves.friends} friends, ${(shelves.bytes / 2 ** 20).toFixed(1)} MiB`;
+  return `${stores.count} groups of ${stores.friends} friends, ${(stores.bytes / 2 ** 20).toFixed(1)} MiB`;
 }
 
 /** In a process of its own. @param {string} dir */

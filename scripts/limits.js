@@ -32,7 +32,7 @@ const ELSEWHERE = {
     'One difference of a `Replica`': 'groups/sync/built-in-replicas.ts MAX_PACKED_BYTES',
   },
   'Groups with roles': {
-    'Devices and unused places of links': 'groups/membership/v3/v3-roster.ts MAX_OPEN',
+    'Devices and unused link keys': 'groups/membership/v3/v3-roster.ts MAX_OPEN',
     'Admissions on record, including ended ones, up to which a node invites':
       'groups/membership/v3/evaluation.ts MAX_GRANTS / 2',
     'Admissions on record that members count': 'groups/membership/v3/evaluation.ts MAX_GRANTS',
@@ -93,7 +93,7 @@ const ELSEWHERE = {
     'Links in a pasted text that are tried': 'pals/find-pasted-invite.ts MAX_LINKS',
     'Devices that an `anyMember` link names': 'groups/invites/any-member/link-format.ts MAX_CONTACTS',
     'Size of their ids and addresses': 'groups/invites/any-member/link-format.ts MAX_CONTACT_BYTES',
-    'Time for which an expired `anyMember` link holds its places, unless the inviter needs them':
+    'Time for which an expired `anyMember` link holds its link keys, unless the inviter needs them':
       'groups/invites/any-member/link-keys.ts GRACE_MS',
     '`anyMember` links whose attempts a newcomer remembers': 'groups/invites/any-member/link-redeemer.ts MAX_ATTEMPTS',
   },
@@ -139,7 +139,7 @@ const ELSEWHERE = {
     'Everything that a keeper stores. Past it, the person who takes most loses the oldest files, then the oldest messages.':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Stores at one keeper, one for each group key':
-      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxShelves',
+      'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxStores',
     'Chains in one store, one for each replica such as a document':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxChains',
     'Time after which an unused store is deleted': 'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',

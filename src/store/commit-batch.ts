@@ -63,9 +63,9 @@ export class CommitBatch {
     for (const { key, value } of saves) mine.saved.set(key, value);
     for (const { wire, atMs } of timers) mine.timers.set(wire, atMs);
     if (handed !== undefined) mine.handed = handed;
-    const place = rumors.length > 0 ? this.#rumors.push({ agent, parts: rumors }) - 1 : undefined;
+    const index = rumors.length > 0 ? this.#rumors.push({ agent, parts: rumors }) - 1 : undefined;
     if (remember.length > 0) this.#remember(remember, mine.number);
-    this.#callbacks.push({ done, place });
+    this.#callbacks.push({ done, place: index });
   }
 
   #remember(entries: readonly Remembered[], agent: number): void {
@@ -90,9 +90,9 @@ export class CommitBatch {
   /** Calls every commit callback. @param rumorsAt the positions of the rumors, as the journal returned them */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {
     if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
-    for (const { done, place } of this.#callbacks) {
+    for (const { done, place: index } of this.#callbacks) {
       try {
-        done(error, place === undefined ? undefined : rumorsAt[place]);
+        done(error, index === undefined ? undefined : rumorsAt[index]);
       } catch (thrown) {
         // The other callbacks must still run, so the error is rethrown later as an uncaught exception.
         queueMicrotask(() => {

@@ -38,20 +38,20 @@ export interface StoreOptions {
  *   `HEARSAY_BAD_CONFIG`
  */
 export async function openStore(
-  place: StoreLocation,
+  location: StoreLocation,
   limits: NodeLimits,
   now: () => number,
   options: StoreOptions = {},
 ): Promise<Store> {
   expect(limits.maxSeen <= MAX_IDS, 'limits.maxSeen', `to be at most ${MAX_IDS}`, limits.maxSeen);
-  const load = (): Promise<Store> => loadStore(place, limits, now, options);
+  const load = (): Promise<Store> => loadStore(location, limits, now, options);
   try {
     return await load();
   } catch (error) {
-    if (!('dir' in place)) throw error;
-    const found = await damageIn(place.dir, error);
+    if (!('dir' in location)) throw error;
+    const found = await damageIn(location.dir, error);
     if (found === undefined) throw error;
-    const { store, rescue } = await rescueStore(place.dir, found, now(), load);
+    const { store, rescue } = await rescueStore(location.dir, found, now(), load);
     options.damaged?.(rescued(rescue, error));
     return store;
   }
@@ -81,12 +81,12 @@ async function damageIn(dir: string, error: unknown): Promise<string | undefined
 }
 
 async function loadStore(
-  place: StoreLocation,
+  location: StoreLocation,
   limits: NodeLimits,
   now: () => number,
   options: StoreOptions,
 ): Promise<Store> {
-  const database = await openDatabase(place);
+  const database = await openDatabase(location);
   const repaired = (found: string, lost: string): void =>
     options.damaged?.(rescued({ found, outcome: 'repaired', lost: [lost], kept: undefined }));
   let store: LevelStore;

@@ -163,11 +163,11 @@ export class MemoryNetwork {
         });
         return void tell({ ...own, part: 'offer' });
       }
-      const place = this.#offers.get(name);
+      const pending = this.#offers.get(name);
       this.#offers.delete(name);
-      if (place === undefined) return reject(unreachable(name));
-      const [near, far] = this.#connect(host, place.host);
-      place.resolve(far);
+      if (pending === undefined) return reject(unreachable(name));
+      const [near, far] = this.#connect(host, pending.host);
+      pending.resolve(far);
       resolve(near);
     });
   }

@@ -401,13 +401,13 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
     ];
   },
   'a simulation': async ({ later }) => {
-    const town = await sim.simulateApp({
+    const simulation = await sim.simulateApp({
       people: 3,
       run: (node) => node.run('notes', hearsay.withGossip({}, { marks })),
     });
-    later(() => town.close());
+    later(() => simulation.close());
     return [
-      town,
+      simulation,
       {
         away: [required(0)],
         back: [],

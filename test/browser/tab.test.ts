@@ -107,7 +107,7 @@ const inBrowser = (): void => {
       expect(await tab.run(() => page.mutuals())).toEqual([ann.id]);
     });
 
-    test('one tab at a time has the place, and the next one takes over when it closes', async () => {
+    test('one tab at a time holds the database, and the next one takes over when it closes', async () => {
       const [first, second, third] = [await openTab(host), await openTab(host), await openTab(host)];
       const id = await start(first, 'shared');
       const attempt = (tab: Tab): Promise<unknown> =>

@@ -15,7 +15,7 @@ import { PalsHandle } from '../../src/pals/pals-handle.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { identityFromSeed } from '../../src/transport/identity.ts';
 import type { Identity } from '../../src/transport/identity.ts';
-import { life, NOW } from './friends.ts';
+import { incarnationNumbered, NOW } from './friends.ts';
 
 /** The context for one call of a handler. */
 export function bowl(our: PeerId, src: PeerId, given: Partial<Bowl> = {}): Bowl {
@@ -47,7 +47,12 @@ export class World {
   #running = false;
 
   node(seed: number, given: Partial<NodeLimits> = {}): TinyNode {
-    const node = new TinyNode(this, identityFromSeed(new Uint8Array(32).fill(seed)), life(seed), nodeLimits(given));
+    const node = new TinyNode(
+      this,
+      identityFromSeed(new Uint8Array(32).fill(seed)),
+      incarnationNumbered(seed),
+      nodeLimits(given),
+    );
     this.nodes.set(node.id, node);
     return node;
   }

@@ -26,7 +26,7 @@ const blocks = pages
   .flatMap((page) => page.blocks)
   .filter(({ path, language }) => path !== 'README.md' || language !== 'js');
 const blocksIn = (...languages: string[]): CodeBlock[] => blocks.filter(({ language }) => languages.includes(language));
-const placeOf = ({ path, line }: CodeBlock): string => `${path}:${line}`;
+const locationOf = ({ path, line }: CodeBlock): string => `${path}:${line}`;
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-blocks-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -87,7 +87,7 @@ function errorsIn(given: readonly CodeBlock[], options?: object, context: string
       .map((error) =>
         error.replace(folder, '').replace(/^.(\d+)\.\w+:(\d+)/, (_, at: string, line: string) => {
           const block = given[Number(at)]!;
-          return placeOf({ ...block, line: block.line + Number(line) });
+          return locationOf({ ...block, line: block.line + Number(line) });
         }),
       );
   } finally {
@@ -138,7 +138,7 @@ test('every block is closed, and has a language that this file checks', () => {
   const known = new Set(blocksIn('ts', 'js', 'jsx', 'diff', 'sh', 'json', 'text'));
   const isNotation = ({ path, language }: CodeBlock): boolean => language === '' && /^(docs\/)?protocol/i.test(path);
   expect(known.size).toBeGreaterThan(80);
-  expect(blocks.filter((block) => !known.has(block) && !isNotation(block)).map(placeOf)).toEqual([]);
+  expect(blocks.filter((block) => !known.has(block) && !isNotation(block)).map(locationOf)).toEqual([]);
   expect(pages.filter(({ prose }) => /^[ >]*(```|~~~)/m.test(prose)).map(({ path }) => path)).toEqual([]);
 });
 
@@ -165,7 +165,7 @@ describe('the programs', () => {
 
   test.each(programs)('the program at $path:$line prints what its comments say', async (block) => {
     const { language, code } = block;
-    const name = placeOf(block).replace(/\W/g, '-');
+    const name = locationOf(block).replace(/\W/g, '-');
     const output = [...code.matchAll(/; \/\/ → (.*)$/gm)].map(([, line = '']) => `${line}\n`).join('');
     expect(output).not.toBe('');
     expect(await printed(code, name)).toBe(output);
@@ -186,7 +186,7 @@ test('shell blocks parse, and name only scripts that the repository has', () => 
       ...(stderr === '' ? [] : [stderr]),
       ...named.filter((name) => !(name in scripts)),
       ...files.filter((file) => !existsSync(join(ROOT, file))),
-    ].map((fault) => `${placeOf(block)}: ${fault}`);
+    ].map((fault) => `${locationOf(block)}: ${fault}`);
   });
   expect(faults).toEqual([]);
 });

@@ -23,8 +23,8 @@ test.each([
 ])(
   'after a SIGKILL every acknowledged event is there, and no group in part ($after events, $perGroup in a group of $valueBytes bytes)',
   async ({ perGroup, after, valueBytes }) => {
-    const place = { dir: join(dir, String(after)) };
-    const fixture = spawnFixture('store/fixtures/append-loop', [place.dir, String(perGroup), String(valueBytes)]);
+    const location = { dir: join(dir, String(after)) };
+    const fixture = spawnFixture('store/fixtures/append-loop', [location.dir, String(perGroup), String(valueBytes)]);
     let acknowledged = 0;
     while (acknowledged < after) expect(await fixture.next()).toBe((acknowledged += 1));
     expect(await fixture.kill()).toEqual({ code: null, signal: 'SIGKILL' });
@@ -36,7 +36,7 @@ test.each([
     )
       expect(said).toBe((acknowledged += 1));
 
-    const store = await openStore(place, nodeLimits(), Date.now);
+    const store = await openStore(location, nodeLimits(), Date.now);
     const count = store.seenCount;
     expect({ count, isWhole: count % perGroup === 0, isThere: count >= acknowledged }).toEqual({
       count,

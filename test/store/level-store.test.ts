@@ -64,11 +64,11 @@ afterEach(async () => {
 });
 
 async function open(
-  place: StoreLocation,
+  location: StoreLocation,
   given: Partial<NodeLimits> = {},
   now: () => number = () => DAY_MS * 20_000,
 ): Promise<Store> {
-  const store = await openStore(place, nodeLimits(given), now);
+  const store = await openStore(location, nodeLimits(given), now);
   opened.push(store);
   return store;
 }
@@ -94,33 +94,33 @@ const range = (from: number, to: number): number[] => Array.from({ length: to - 
 
 describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (kind) => {
   async function somewhere(): Promise<StoreLocation> {
-    const { place, clean } = await places[kind]();
+    const { place: location, clean } = await places[kind]();
     cleaners.push(clean);
-    return place;
+    return location;
   }
 
   /** Opens a copy of what is on disk now, as if the process had been killed. */
-  async function crash(place: StoreLocation): Promise<Store> {
+  async function crash(location: StoreLocation): Promise<Store> {
     const copy = await somewhere();
-    if ('dir' in place && 'dir' in copy) await cp(place.dir, copy.dir, { recursive: true });
-    if ('level' in place && 'level' in copy)
-      for await (const [key, value] of place.level.iterator(VIEW)) await copy.level.put(key, value, VIEW);
+    if ('dir' in location && 'dir' in copy) await cp(location.dir, copy.dir, { recursive: true });
+    if ('level' in location && 'level' in copy)
+      for await (const [key, value] of location.level.iterator(VIEW)) await copy.level.put(key, value, VIEW);
     return open(copy);
   }
 
   async function reopen(
     store: Store,
-    place: StoreLocation,
+    location: StoreLocation,
     given: Partial<NodeLimits> = {},
     now?: () => number,
   ): Promise<Store> {
     await store.close();
-    return open(place, given, now);
+    return open(location, given, now);
   }
 
   test('state, ids and rumors survive a crash, before the database has them and afterwards', async () => {
-    const place = await somewhere();
-    const store = await open(place);
+    const location = await somewhere();
+    const store = await open(location);
     const parts = [[numberBytes(1), numberBytes(2)], [numberBytes(3)]];
     const positions = [
       await commit(store, { ...event(1), rumors: parts[0]! }),
@@ -145,15 +145,15 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
         [idOf(4)],
       ]);
     };
-    await expectAll(await crash(place));
+    await expectAll(await crash(location));
     await intoDatabase(store);
-    await expectAll(await crash(place));
-    await expectAll(await reopen(store, place));
+    await expectAll(await crash(location));
+    await expectAll(await reopen(store, location));
   });
 
   test('past `maxPayloadWindowBytes` the oldest rumors can be dropped, and nothing else is lost with them', async () => {
-    const place = await somewhere();
-    const store = await open(place, { maxPayloadWindowBytes: 20_000 });
+    const location = await somewhere();
+    const store = await open(location, { maxPayloadWindowBytes: 20_000 });
     await commit(store, event(1));
     const positions: number[] = [];
     while (store.rumorsToDrop === undefined)
@@ -164,7 +164,7 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     positions.push((await commit(store, { agent: 'b', rumors: [new Uint8Array(1_000)] }))!);
     await Promise.all([store.dropRumors(from), store.dropRumors(from)]);
     expect(store.rumorsToDrop).toBeUndefined();
-    const after = await crash(place);
+    const after = await crash(location);
     expect((await rumorsOf(after, 'b')).map(({ position }) => position)).toEqual(
       positions.filter((position) => position >= from),
     );
@@ -175,27 +175,27 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     { first: 'a rumor', rumors: [new Uint8Array(1)], isNeeded: true },
     { first: 'a value', rumors: [], isNeeded: false },
   ])('a start drops old parts of the journal, unless they have rumors: $first', async ({ rumors, isNeeded }) => {
-    const place = await somewhere();
+    const location = await somewhere();
     const limits = { maxPayloadWindowBytes: 20_000 };
-    const store = await open(place, limits);
+    const store = await open(location, limits);
     await commit(store, { agent: 'b', rumors });
     const save = (i: number): EventChanges => ({
       ...event(i),
       saves: [{ key: 'count', value: new Uint8Array(1_000) }],
     });
     for (let i = 0; store.rumorsToDrop === undefined; i += 1) await commit(store, save(i));
-    const after = await reopen(store, place, limits);
+    const after = await reopen(store, location, limits);
     expect(after.rumorsToDrop !== undefined).toBe(isNeeded);
     expect((await after.readAgent(AGENT))?.saved.get('count')).toEqual(new Uint8Array(1_000));
     expect(await rumorsOf(after, 'b')).toHaveLength(rumors.length);
   });
 
   test('an agent that ran without saving anything has an empty state, and one that never ran has none', async () => {
-    const place = await somewhere();
-    const before = await open(place);
+    const location = await somewhere();
+    const before = await open(location);
     await commit(before, { agent: 'idle' });
     expect(await before.readAgent('idle')).toEqual({ saved: new Map(), timers: new Map(), handed: 0 });
-    const store = await reopen(before, place);
+    const store = await reopen(before, location);
     expect([await store.readAgent('idle'), await store.readAgent('never'), await store.readAgent('')]).toEqual([
       { saved: new Map(), timers: new Map(), handed: 0 },
       undefined,
@@ -204,8 +204,8 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
   });
 
   test('if a group changes a value or timer several times, the last change counts', async () => {
-    const place = await somewhere();
-    const before = await open(place);
+    const location = await somewhere();
+    const before = await open(location);
     await commit(before, {
       agent: 'a',
       saves: [
@@ -234,13 +234,13 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     );
     const state = { saved: new Map([['x', numberBytes(3)]]), timers: new Map([['v', 1.5]]), handed: 0 };
     expect(await before.readAgent('a')).toEqual(state);
-    const store = await reopen(before, place);
+    const store = await reopen(before, location);
     expect(await store.readAgent('a')).toEqual(state);
   });
 
   test('agent names, keys and wires may be any strings, and never collide', async () => {
-    const place = await somewhere();
-    const store = await open(place);
+    const location = await somewhere();
+    const store = await open(location);
     const names = ['', 'a', 'a\0', 'aa', '\ud800', '\ud801', 'ü', '😀'];
     for (const name of names) {
       const saves = names.map((key) => ({
@@ -254,7 +254,7 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
         rumors: [numberBytes(names.indexOf(name))],
       });
     }
-    const after = await reopen(store, place);
+    const after = await reopen(store, location);
     for (const name of names) {
       const state = await after.readAgent(name);
       expect((await rumorsOf(after, name)).map(({ part }) => part)).toEqual([numberBytes(names.indexOf(name))]);
@@ -268,23 +268,23 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
   });
 
   test('an id keeps its highest hops and its flags, also over restarts', async () => {
-    const place = await somewhere();
-    let store = await open(place);
+    const location = await somewhere();
+    let store = await open(location);
     await commit(store, { agent: 'a', remember: [seen(1, 3, false, true)] });
-    store = await reopen(store, place);
+    store = await reopen(store, location);
     await commit(store, { agent: 'a', remember: [seen(1, 2, true, false)] });
     expect(store.seen(idOf(1))).toEqual({ hops: 3, delivered: true, relayed: true });
-    store = await reopen(store, place);
+    store = await reopen(store, location);
     expect([store.seen(idOf(1)), store.seenCount]).toEqual([{ hops: 3, delivered: true, relayed: true }, 1]);
   });
 
   test('an id that was only marked as seen is forgotten after a restart', async () => {
-    const place = await somewhere();
-    const before = await open(place);
+    const location = await somewhere();
+    const before = await open(location);
     before.markSeen(seen(1));
     before.append({ agent: 'a', remember: [seen(2)] }, () => undefined);
     expect([before.seen(idOf(1))?.hops, before.seen(idOf(2))?.hops, before.seenCount]).toEqual([1, 1, 2]);
-    const store = await reopen(before, place);
+    const store = await reopen(before, location);
     expect([store.seen(idOf(1)), store.seen(idOf(2))?.hops]).toEqual([undefined, 1]);
   });
 
@@ -300,28 +300,28 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
   });
 
   test('a node-wide value can be read at once and after a restart, and belongs to no agent', async () => {
-    const place = await somewhere();
-    const before = await open(place);
+    const location = await somewhere();
+    const before = await open(location);
     before.writeMeta('pals', numberBytes(1));
     expect([await before.readMeta('pals'), await before.readMeta('other')]).toEqual([numberBytes(1), undefined]);
     before.writeMeta('pals', numberBytes(2));
     await before.flush();
-    const store = await reopen(before, place);
+    const store = await reopen(before, location);
     expect([await store.readMeta('pals'), await store.readAgent('pals')]).toEqual([numberBytes(2), undefined]);
   });
 
   test('a database keeps its incarnation, and another database has another one', async () => {
-    const place = await somewhere();
-    const before = await open(place);
-    const store = await reopen(before, place);
+    const location = await somewhere();
+    const before = await open(location);
+    const store = await reopen(before, location);
     expect(store.incarnation).toMatch(/^[0-9a-f]{32}$/);
     expect(store.incarnation).toBe(before.incarnation);
     expect((await open(await somewhere())).incarnation).not.toBe(store.incarnation);
   });
 
   test('closing writes what was appended, is safe to repeat, and makes later calls fail with HEARSAY_CLOSED', async () => {
-    const place = await somewhere();
-    const before = await open(place);
+    const location = await somewhere();
+    const before = await open(location);
     const settled: unknown[] = [];
     before.append({ agent: 'a', remember: [seen(1)] }, (error) => settled.push(error));
     before.writeMeta('m', numberBytes(1));
@@ -335,7 +335,7 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     expect(settled).toEqual([undefined, 'HEARSAY_CLOSED']);
     for (const read of [before.readMeta('m'), before.readAgent('a'), replayed(before, 'a')])
       await expect(read).rejects.toEqual(closed);
-    const store = await open(place);
+    const store = await open(location);
     expect([store.seen(idOf(1))?.hops, store.seen(idOf(2)), await store.readMeta('m')]).toEqual([
       1,
       undefined,
@@ -345,22 +345,22 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
 
   describe('the bounds of the seen-set', () => {
     test('past `maxSeen` the oldest ids are forgotten, in RAM and after a restart', async () => {
-      const place = await somewhere();
-      const before = await open(place, { maxSeen: 100 });
+      const location = await somewhere();
+      const before = await open(location, { maxSeen: 100 });
       for (const n of range(0, 250)) before.append({ agent: 'a', remember: [seen(n)] }, () => undefined);
       expect([before.seenCount, before.seen(idOf(149)), before.seen(idOf(150))?.hops]).toEqual([100, undefined, 1]);
-      const store = await reopen(before, place, { maxSeen: 100 });
+      const store = await reopen(before, location, { maxSeen: 100 });
       expect([store.seenCount, store.seen(idOf(149)), store.seen(idOf(150))?.hops]).toEqual([100, undefined, 1]);
     });
 
     test('ids that are forgotten also leave the disk, without a restart', async () => {
-      const place = await somewhere();
-      const before = await open(place, { maxSeen: 128 });
+      const location = await somewhere();
+      const before = await open(location, { maxSeen: 128 });
       for (const n of range(0, 2_000)) {
         before.append({ agent: 'a', remember: [seen(n)] }, () => undefined);
         if (n % 20 === 0) await intoDatabase(before);
       }
-      const store = await reopen(before, place, { maxSeen: 1_000_000 });
+      const store = await reopen(before, location, { maxSeen: 1_000_000 });
       expect(store.seenCount).toBeGreaterThanOrEqual(128);
       // There may be more: two ids of a step, those of a group, and those that came while the last delete ran.
       expect(store.seenCount).toBeLessThan(1_000);
@@ -369,72 +369,72 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
     /** Restarts the store several times, since each start expires only six hours more. */
     async function settle(
       store: Store,
-      place: StoreLocation,
+      location: StoreLocation,
       given: Partial<NodeLimits>,
       now: () => number,
       steps: number,
     ): Promise<Store> {
-      for (let i = 0; i < steps; i += 1) store = await reopen(store, place, given, now);
+      for (let i = 0; i < steps; i += 1) store = await reopen(store, location, given, now);
       return store;
     }
 
     // test/rules.md#once
     test('ids expire at a start, after their time rounded up to six hours', async () => {
-      const place = await somewhere();
+      const location = await somewhere();
       let now = DAY_MS * 20_000;
-      let store = await open(place, {}, () => now);
+      let store = await open(location, {}, () => now);
       await commit(store, { agent: 'a', remember: [seen(1)] });
       await intoDatabase(store);
       now += DAY_MS;
       await commit(store, { agent: 'a', remember: [seen(2)] });
       now += 13 * DAY_MS;
-      store = await reopen(store, place, {}, () => now);
+      store = await reopen(store, location, {}, () => now);
       expect(store.seenCount).toBe(2);
       now += BUCKET_MS;
-      store = await settle(store, place, {}, () => now, 15 * 4);
+      store = await settle(store, location, {}, () => now, 15 * 4);
       expect([store.seen(idOf(1)), store.seen(idOf(2))?.hops]).toEqual([undefined, 1]);
       // It has left the disk, too: a longer retention does not bring it back.
-      store = await reopen(store, place, { seenRetentionMs: 100 * DAY_MS }, () => now);
+      store = await reopen(store, location, { seenRetentionMs: 100 * DAY_MS }, () => now);
       expect([store.seen(idOf(1)), store.seen(idOf(2))?.hops]).toEqual([undefined, 1]);
     });
 
     test('ids that come after the clock was set back expire with the latest ones before it', async () => {
-      const place = await somewhere();
+      const location = await somewhere();
       let now = DAY_MS * 20_000;
-      let store = await open(place, {}, () => now);
+      let store = await open(location, {}, () => now);
       await commit(store, { agent: 'a', remember: [seen(1)] });
       await intoDatabase(store);
       now -= 5 * DAY_MS;
       await commit(store, { agent: 'a', remember: [seen(2)] });
       await intoDatabase(store);
       now += 18 * DAY_MS;
-      store = await settle(store, place, {}, () => now, 14 * 4);
+      store = await settle(store, location, {}, () => now, 14 * 4);
       expect(store.seenCount).toBe(2);
       now += DAY_MS + BUCKET_MS;
-      store = await settle(store, place, {}, () => now, 5);
+      store = await settle(store, location, {}, () => now, 5);
       expect(store.seenCount).toBe(0);
     });
 
     test('no id expires when the clock jumps a day ahead and back', async () => {
-      const place = await somewhere();
+      const location = await somewhere();
       let now = DAY_MS * 20_000;
-      let store = await open(place, {}, () => now);
+      let store = await open(location, {}, () => now);
       await commit(store, event(1));
       await intoDatabase(store);
       now += DAY_MS + 2 * BUCKET_MS;
       await commit(store, event(2));
-      store = await settle(store, place, {}, () => now, 2);
+      store = await settle(store, location, {}, () => now, 2);
       expect(store.seenCount).toBe(2);
       now -= DAY_MS;
       await commit(store, event(3));
-      store = await settle(store, place, {}, () => now, 4);
+      store = await settle(store, location, {}, () => now, 4);
       expect(store.seenCount).toBe(3);
     });
   });
 
   test('a limit that is too high for the arrays is refused by name', async () => {
-    const place = await somewhere();
-    await expect(open(place, { maxSeen: MAX_IDS + 1 })).rejects.toMatchObject({
+    const location = await somewhere();
+    await expect(open(location, { maxSeen: MAX_IDS + 1 })).rejects.toMatchObject({
       code: 'HEARSAY_BAD_CONFIG',
       field: 'limits.maxSeen',
       value: MAX_IDS + 1,
@@ -649,9 +649,9 @@ describe('an open store', () => {
 });
 
 test('a new directory has mode 0700, and holds the database in `db`', async () => {
-  const { place, clean } = await places['classic-level']();
+  const { place: location, clean } = await places['classic-level']();
   cleaners.push(clean);
-  await open(place);
-  expect((await stat(place.dir)).mode & 0o777).toBe(0o700);
-  expect((await stat(join(place.dir, 'db', 'CURRENT'))).isFile()).toBe(true);
+  await open(location);
+  expect((await stat(location.dir)).mode & 0o777).toBe(0o700);
+  expect((await stat(join(location.dir, 'db', 'CURRENT'))).isFile()).toBe(true);
 });

@@ -30,8 +30,8 @@ afterEach(async () => {
   await rm(dir, { recursive: true });
 });
 
-const open = (place: StoreLocation = { dir }): Promise<Store> =>
-  openStore(place, nodeLimits(), () => Date.now(), { damaged: (error) => damages.push(error.value) });
+const open = (location: StoreLocation = { dir }): Promise<Store> =>
+  openStore(location, nodeLimits(), () => Date.now(), { damaged: (error) => damages.push(error.value) });
 
 /** One record holds the secret, a rumor, an id and values that stay. */
 async function fill(store: Store): Promise<void> {
@@ -43,8 +43,8 @@ async function fill(store: Store): Promise<void> {
 const erase = (store: Store, key = 'secret'): Promise<unknown> =>
   commit(store, { agent: AGENT, saves: [{ key, value: undefined }], isErasure: true });
 
-async function expectTheRest(place?: StoreLocation): Promise<void> {
-  const store = await open(place);
+async function expectTheRest(location?: StoreLocation): Promise<void> {
+  const store = await open(location);
   expect(await store.readAgent(AGENT)).toEqual(stateAfter(1));
   expect((await rumorsOf(store, AGENT)).map(({ part }) => Uint8Array.from(part))).toEqual([RUMOR]);
   expect(await replayed(store, AGENT)).toEqual([idOf(1)]);

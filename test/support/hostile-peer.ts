@@ -48,7 +48,7 @@ export class HostilePeer {
         onRefused: () => undefined,
         onDialFailed: () => undefined,
         onWoken: () => undefined,
-        onParcel: () => undefined,
+        onBulkPiece: () => undefined,
         onDrained: () => undefined,
       },
     });

@@ -11,23 +11,23 @@ const copies: string[] = [];
 afterEach(() => copies.splice(0).forEach((copy) => rmSync(copy, { recursive: true })));
 
 export interface Mutation {
-  /** A file in the room. */
+  /** A file in the folder. */
   readonly file: string;
   readonly code: string;
   /** What stands there instead. @defaultValue nothing */
   readonly changed?: string;
-  /** Another place that keeps the same promise. */
+  /** Another line that keeps the same promise. */
   readonly also?: Mutation;
 }
 
 /**
  * @param simulation the file to import, which imports nothing but sources and `helpers`
- * @param room the folder in `src` that is changed. All others are the real ones
+ * @param folder the part of `src` that is changed. All others are the real ones
  * @param helpers files beside the simulation
  */
 export async function mutantOf<Simulation>(
   simulation: string,
-  room: string,
+  folder: string,
   mutation: Mutation,
   helpers: readonly string[] = [],
 ): Promise<Simulation> {
@@ -36,18 +36,18 @@ export async function mutantOf<Simulation>(
   mkdirSync(join(copy, 'src'));
   mkdirSync(join(copy, dirname(simulation)), { recursive: true });
   for (const name of ['node_modules', 'package.json', ...readdirSync(join(ROOT, 'src')).map((each) => `src/${each}`)])
-    if (name !== `src/${room}`) symlinkSync(join(ROOT, name), join(copy, name));
-  for (const part of [simulation, ...helpers, `src/${room}`])
+    if (name !== `src/${folder}`) symlinkSync(join(ROOT, name), join(copy, name));
+  for (const part of [simulation, ...helpers, `src/${folder}`])
     cpSync(join(ROOT, part), join(copy, part), { recursive: true });
   for (let change: Mutation | undefined = mutation; change !== undefined; change = change.also)
-    apply(change, room, join(copy, 'src', room, change.file));
+    apply(change, folder, join(copy, 'src', folder, change.file));
   return (await import(pathToFileURL(join(copy, simulation)).href)) as Simulation;
 }
 
-function apply({ file, code, changed = '' }: Mutation, room: string, path: string): void {
+function apply({ file, code, changed = '' }: Mutation, folder: string, path: string): void {
   const source = readFileSync(path, 'utf8');
   if (!source.includes(code))
-    throw new Error(`src/${room}/${file} has no \`${code}\`. Give the test the line that keeps this promise now.`);
+    throw new Error(`src/${folder}/${file} has no \`${code}\`. Give the test the line that keeps this promise now.`);
   writeFileSync(
     path,
     source.replace(code, () => changed),

@@ -39,7 +39,7 @@ const NONE = new Uint8Array(0);
 const encoder = new TextEncoder();
 
 export interface FileCipher {
-  readonly shelf: string;
+  readonly storeId: string;
   /** Encrypts one part of the file deterministically, so that another device can resume the upload. */
   seal(part: number, bytes: Uint8Array): Uint8Array;
   /** Decrypts one part of the file. @returns `undefined` if it fails authentication */
@@ -55,7 +55,7 @@ export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCi
     return nonce;
   };
   return {
-    shelf: readHex(primitives().sha256(concat([own, encoder.encode('name')])), 0, 16),
+    storeId: readHex(primitives().sha256(concat([own, encoder.encode('name')])), 0, 16),
     seal: (part, bytes) => primitives().seal(own, nonceOf(part), bytes, NONE).slice(),
     open: (part, bytes) => primitives().open(own, nonceOf(part), bytes, NONE),
   };
@@ -231,7 +231,7 @@ export class KeeperFiles {
   async #release(keeper: PeerId, takenBack: NonNullable<ReturnType<KeeperFilesPort['takenBack']>>): Promise<boolean> {
     for (const attachment of takenBack.attachments.filter(({ size }) => size <= KEPT_BYTES)) {
       const refused = await this.#poke((done) =>
-        this.#port.links.release(keeper, fileCipherFor(keeper, attachment).shelf, done),
+        this.#port.links.release(keeper, fileCipherFor(keeper, attachment).storeId, done),
       );
       if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
       // The refusal `not-yours` needs no retry: the device that uploaded the file deletes it.
@@ -276,12 +276,12 @@ export class KeeperFiles {
       verdicts.set(name, 'lacking');
       return true;
     }
-    const { shelf } = fileCipherFor(keeper, attachment);
-    const state = await this.#stateOf(keeper, shelf);
+    const { storeId } = fileCipherFor(keeper, attachment);
+    const state = await this.#stateOf(keeper, storeId);
     if (state === undefined) return false;
     const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
     const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
-    if (isWhole && !state.isClosed) this.#port.links.close(keeper, shelf);
+    if (isWhole && !state.isClosed) this.#port.links.close(keeper, storeId);
     // An evicted file is not uploaded again, since it would evict another one.
     const mayPut = isLatest && !isWhole && !state.isClosed && !isCut && !verdicts.has(name);
     const verdict = mayPut ? await this.#put(keeper, attachment, state) : isWhole ? 'kept' : 'lacking';
@@ -296,7 +296,7 @@ export class KeeperFiles {
    * @returns `undefined` if the upload was interrupted, and should be retried
    */
   async #put(keeper: PeerId, attachment: Attachment, state: KeeperStoreState): Promise<Verdict | undefined> {
-    const { shelf, seal } = fileCipherFor(keeper, attachment);
+    const { storeId, seal } = fileCipherFor(keeper, attachment);
     const content = await this.#port.content(attachment.file).catch(() => undefined);
     if (content === undefined) return 'absent';
     const beside = this.#port.storeIdAt(keeper);
@@ -305,7 +305,7 @@ export class KeeperFiles {
       if (!this.#verdicts.has(keeper) || !this.#files.some((one) => one.attachment.file === attachment.file))
         return undefined;
       const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
-      const put = { shelf, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
+      const put = { shelf: storeId, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
       // Any other refusal, such as `closed` or `behind`, interrupts the upload. The retry first asks the keeper which
@@ -318,11 +318,11 @@ export class KeeperFiles {
 
   /** Downloads a file. @returns `undefined` if the keeper does not have all of it */
   async #get(keeper: PeerId, attachment: Attachment): Promise<Uint8Array | undefined> {
-    const { shelf, open } = fileCipherFor(keeper, attachment);
+    const { storeId, open } = fileCipherFor(keeper, attachment);
     const parts: Uint8Array[] = [];
     while (parts.length * PART_BYTES < attachment.size) {
       const items = await this.#withTimeout<readonly Uint8Array[]>([], (done) =>
-        this.#port.links.read(keeper, shelf, FILE_CHAIN, parts.length, done),
+        this.#port.links.read(keeper, storeId, FILE_CHAIN, parts.length, done),
       );
       for (const item of items) {
         const bytes = open(parts.length, item);
@@ -334,9 +334,9 @@ export class KeeperFiles {
     return concat(parts);
   }
 
-  #stateOf(keeper: PeerId, shelf: string): Promise<KeeperStoreState | undefined> {
+  #stateOf(keeper: PeerId, storeId: string): Promise<KeeperStoreState | undefined> {
     return this.#withTimeout<KeeperStoreState | undefined>(undefined, (done) =>
-      this.#port.links.follow(keeper, shelf, {
+      this.#port.links.follow(keeper, storeId, {
         linked: () => undefined,
         receivedState: done,
         lost: () => done(undefined),

@@ -83,14 +83,14 @@ export class MessageFiles extends LazyGroupFiles {
     { our, clock, keepers, files: context }: Pick<HandlePort, 'our' | 'clock' | 'keepers' | 'files'>,
     listKeepers: (keepers: readonly Keeper[]) => void,
   ) {
-    const { dir, parcels } = context;
+    const { dir, bulkTransfers } = context;
     const personOf = (device: PeerId): PeerId | undefined =>
       group.people.find(({ devices }) => devices.includes(device))?.id;
     super({
       dir,
       group: folderNameOf(group.name),
       clock,
-      parcels,
+      bulkTransfers,
       online: () => this.#online,
       isMember: (device) => personOf(device) !== undefined,
       tell: (to, request, answer) =>

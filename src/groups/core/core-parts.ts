@@ -177,18 +177,18 @@ export class CoreParts {
    */
   #addReplicas(take: (entry: Entry) => boolean): void {
     const { protocol, members, ring, kept, sync, keepers } = this;
-    const { roll, more } = membershipReplicas(members, this.#signer('statement').contexts, (signed) =>
+    const { membership, more } = membershipReplicas(members, this.#signer('statement').contexts, (signed) =>
       this.membership.merge(signed),
     );
     const secrets = secretsReplica(members, ring, () => this.membership.useSecrets());
     const hasRoom = kept.retention.isFull !== true;
-    sync.add('roll', roll);
+    sync.add('roll', membership);
     sync.add('secrets', secrets);
     if (hasRoom) sync.add('log', this.messages);
     sync.add('more', more);
     if (protocol.detectsForks) sync.add(FORK, this.forks);
     if (protocol.hasApps) sync.add(APP_HOLES, kept.apps.replica(take));
-    keepers.add('roll', roll);
+    keepers.add('roll', membership);
     keepers.add('more', more);
     if (hasRoom) keepers.add('log', this.messages);
     for (const each of [sync, keepers]) {

@@ -22,7 +22,7 @@ export interface DeviceLinkClientPort {
   readonly clock: Clock;
   readonly peers: RemoteAgents;
   /** The name by which peers address the agent `hearsay/me` on the network. */
-  readonly place: string;
+  readonly topic: string;
   readonly deviceName: string;
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
@@ -55,7 +55,7 @@ export async function requestDeviceLink(
   link: string,
   showCode: (code: string) => void,
 ): Promise<DeviceWelcome & { readonly by: PeerId }> {
-  const { our, clock, peers, place, deviceName, connect } = port;
+  const { our, clock, peers, topic, deviceName, connect } = port;
   // The other device decides whether the link has expired: this device's clock may be ahead.
   const { inviter, addresses, token } = parseInvite(link, 0, 'device');
   if (inviter === our) throw failed('HEARSAY_BAD_INVITE', 'This device made the link. Open it on the new one.');
@@ -77,7 +77,7 @@ export async function requestDeviceLink(
     const cancel = clock.after(LINK_MS, () =>
       fail('HEARSAY_TIMEOUT', 'Nobody answered on the other device. Make a new link there.'),
     );
-    const watch = peers.watch(inviter, place, path, {
+    const watch = peers.watch(inviter, topic, path, {
       acked: (refused) => {
         cancelAbsence?.();
         cancelAbsence = undefined;

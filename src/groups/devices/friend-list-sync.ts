@@ -20,7 +20,7 @@ export interface FriendListSyncPort {
   readonly pals: PalsHandle;
   readonly peers: RemoteAgents;
   /** The name by which peers address the agent `hearsay/me` on the network. */
-  readonly place: string;
+  readonly topic: string;
 }
 
 /** A snapshot of the device group. `inside` has the user's current devices. */
@@ -216,7 +216,7 @@ export class FriendListSync {
    * `hearsay/me` refuse it.
    */
   #sendDeviceList(peer: PeerId): void {
-    const { pals, peers, place } = this.#port;
+    const { pals, peers, topic } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
     // A friend acts on a lost device only when it first learns of the loss. So send nothing while a removal is being
     // written: the accompanying list of groups, from which the user's own devices remove the lost one, could still be
@@ -235,7 +235,7 @@ export class FriendListSync {
     if (this.#sentLists.get(peer)?.hash === hash) return;
     const showing = { hash, isTaken: false };
     this.#sentLists.set(peer, showing);
-    peers.poke(peer, place, DEVICES, payload, (refused) => (showing.isTaken = refused === undefined));
+    peers.poke(peer, topic, DEVICES, payload, (refused) => (showing.isTaken = refused === undefined));
   }
 }
 

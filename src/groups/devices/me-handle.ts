@@ -34,7 +34,7 @@ const loadFriends = /* @__PURE__ */ lazily(async () => ({
 
 /** The dependencies of `node.me` beyond those that all groups have. */
 export interface MePort
-  extends DevicePort, Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'place' | 'rename'> {
+  extends DevicePort, Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'topic' | 'rename'> {
   /** The peers that are connected now. */
   linked(): readonly PeerId[];
   readonly events$: Observable<NodeEvent>;

@@ -152,7 +152,7 @@ async function changeDevices(
  * @param data the device's list, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
-  { peers, place }: { readonly peers: RemoteAgents; readonly place: string },
+  { peers, topic }: { readonly peers: RemoteAgents; readonly topic: string },
   peer: PeerId,
   data: unknown,
   known: KnownDevices,
@@ -160,7 +160,7 @@ export function returnMissing(
   const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
   const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
   // If this poke is lost, the device sends its list again at its next start.
-  if (missing.some(isRemoval)) peers.poke(peer, place, YOUR_DEVICES, encodePayload(missing), () => undefined);
+  if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 
 /**

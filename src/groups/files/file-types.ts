@@ -64,7 +64,7 @@ export interface BulkTransferPort {
   forget(number: number): void;
   isFull(peer: PeerId): boolean;
   send(to: PeerId, number: number, form: number, parts: readonly Uint8Array[]): void;
-  isCarried(peer: PeerId): boolean;
+  isRelayed(peer: PeerId): boolean;
 }
 
 /** The services of a node that the files of its groups use. */
@@ -74,12 +74,12 @@ export interface FilesContext {
    * directory.
    */
   readonly dir: string | undefined;
-  readonly parcels: BulkTransferPort;
+  readonly bulkTransfers: BulkTransferPort;
 }
 
 export interface FilesPort {
   readonly clock: Clock;
-  readonly parcels: BulkTransferPort;
+  readonly bulkTransfers: BulkTransferPort;
   /** The online devices of members, without this one. */
   online(): readonly PeerId[];
   isMember(device: PeerId): boolean;

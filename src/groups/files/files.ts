@@ -113,7 +113,7 @@ export class Files {
     this.#takenBytes = bytesOfOthers(store.files);
     this.#scheduler = new DownloadScheduler({
       ask: (peer, part) => this.#ask(peer, part),
-      forget: (request) => port.parcels.forget(request),
+      forget: (request) => port.bulkTransfers.forget(request),
       arrived: (...chunk) => void this.#arrived(...chunk),
     });
   }
@@ -281,9 +281,9 @@ export class Files {
 
   /** Tells the download scheduler the members that are online now. */
   peersChanged(): void {
-    const { online, parcels } = this.#port;
+    const { online, bulkTransfers } = this.#port;
     if (this.#scheduler.isEmpty) return;
-    const peers = online().map((peer) => ({ peer, isRelayed: parcels.isCarried(peer) }));
+    const peers = online().map((peer) => ({ peer, isRelayed: bulkTransfers.isRelayed(peer) }));
     this.#scheduler.setPeers(peers, monotonicMs());
   }
 
@@ -298,7 +298,7 @@ export class Files {
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
     if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
     const giving = this.#servingBytes.get(from) ?? 0;
-    if (giving + bytes > MAX_SERVING_BYTES || this.#port.parcels.isFull(from)) return answer(BUSY);
+    if (giving + bytes > MAX_SERVING_BYTES || this.#port.bulkTransfers.isFull(from)) return answer(BUSY);
     this.#servingBytes.set(from, giving + bytes);
     try {
       const found = await this.#store.read(file, chunk, at, bytes);
@@ -307,7 +307,7 @@ export class Files {
       giveBack(found.buffer);
       // Acknowledge the request only now, so that the acknowledgement shares a network frame with the chunk's data.
       answer();
-      this.#port.parcels.send(from, number, sealedAs, sealed);
+      this.#port.bulkTransfers.send(from, number, sealedAs, sealed);
     } catch {
       answer(LACKS);
     } finally {
@@ -487,17 +487,17 @@ export class Files {
   }
 
   #ask(peer: PeerId, part: ChunkRange): number {
-    const { parcels } = this.#port;
+    const { bulkTransfers } = this.#port;
     const key = primitives().randomBytes(KEY_BYTES);
     const pieces: Uint8Array[] = [];
     const ended = (mayHaveIt: boolean, isForbidden?: boolean): void =>
       this.#scheduler.refused(number, mayHaveIt, monotonicMs(), isForbidden);
-    const number = parcels.expect(peer, (piece, leftBytes, form) => {
+    const number = bulkTransfers.expect(peer, (piece, leftBytes, form) => {
       if (pieces.length === 0 && piece.length + leftBytes !== part.bytes + TAG_BYTES) return ended(false);
       pieces.push(piece);
       this.#scheduler.receivedPiece(number, monotonicMs());
       if (leftBytes > 0) return;
-      parcels.forget(number);
+      bulkTransfers.forget(number);
       void open(form, key, pieces).then((opened) =>
         opened === undefined ? ended(false) : this.#scheduler.receivedAll(number, opened, monotonicMs()),
       );

@@ -69,7 +69,7 @@ export class KeyAccess {
    * the role for it. The next group key includes their devices again.
    */
   readonly #overruled: readonly EvaluatedGrant[];
-  readonly #places: readonly EvaluatedGrant[];
+  readonly #grants: readonly EvaluatedGrant[];
   /**
    * The last bytes of the ids of `add` statements that do not count, such as those of a reused link key. Their devices
    * may have received the group key, so the next one must exclude them.
@@ -107,7 +107,7 @@ export class KeyAccess {
       doubtful.filter((grant) => namedNow.has(tagOf(grant)) && rules.removalsOf(grant.add).length === 0),
     );
     this.#overruled = [...this.#announced].filter(({ add }) => rules.isOverruled?.(add) === true);
-    this.#places = grants;
+    this.#grants = grants;
     this.#voided = [...new Set([...voidedIn(state), ...(rules.refused ?? [])])].map(voidTagOf);
     const isAnnounced = (grant: EvaluatedGrant): boolean =>
       lineOf(grant).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
@@ -142,7 +142,7 @@ export class KeyAccess {
 
   /** The grants that a new group key must exclude. A link key never had a secret, so its end needs no rotation. */
   get #ended(): readonly EvaluatedGrant[] {
-    return this.#places.filter((grant) => !isLinkKey(grant) && (grant.ends.length > 0 || this.undone.has(grant)));
+    return this.#grants.filter((grant) => !isLinkKey(grant) && (grant.ends.length > 0 || this.undone.has(grant)));
   }
 
   /**

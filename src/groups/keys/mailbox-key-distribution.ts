@@ -1,5 +1,5 @@
 /**
- * Key distribution through the mailboxes of keepers (docs/protocol/letters.md). A device that lacks an epoch secret
+ * Key distribution through the mailboxes of keepers (docs/protocol/sealed-boxes.md). A device that lacks an epoch secret
  * derives another keeper store than the other members use, so sealed boxes are its only way back. Three rules bring all
  * devices to one store again, after any absence:
  *

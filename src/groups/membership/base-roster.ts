@@ -286,13 +286,13 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 
   protected origin(
     by: PeerId,
-    place: string = this.signingGrantOf(by)?.add ?? '',
+    grantId: string = this.signingGrantOf(by)?.add ?? '',
   ): { readonly place: string; readonly count: number } {
     const person = this.members.get(by)?.person;
     const counts = this.statements
-      .filter((one) => this.members.get(one.by)?.person === person || one.id === place)
+      .filter((one) => this.members.get(one.by)?.person === person || one.id === grantId)
       .map(({ statement }) => statement.count);
-    return { place, count: Math.max(0, ...counts) + 1 };
+    return { place: grantId, count: Math.max(0, ...counts) + 1 };
   }
 
   protected counted<S extends Statement>(type: S['type']): SignedStatement<S>[] {

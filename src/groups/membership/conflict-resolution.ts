@@ -36,7 +36,7 @@ export function resolveConflicts(
     if (one.needs !== undefined) cases.get(one.needs)?.needing.push(one);
     for (const id of one.excludes) cases.get(id)?.excluding.push(one);
   }
-  const isCarried = ({ needs }: Case): boolean => needs === undefined || cases.get(needs)?.counts === true;
+  const isSupported = ({ needs }: Case): boolean => needs === undefined || cases.get(needs)?.counts === true;
   const decided: Case[] = [];
   const decide = (one: Case, counts: boolean): void => {
     if (one.counts !== undefined) return;
@@ -44,7 +44,7 @@ export function resolveConflicts(
     decided.push(one);
   };
   const decideIfSafe = (one: Case): void => {
-    if (one.threats === 0 && isCarried(one)) decide(one, true);
+    if (one.threats === 0 && isSupported(one)) decide(one, true);
   };
   const follow = ({ counts = false, needing, excludes }: Case): void => {
     for (const one of needing) {
@@ -66,7 +66,7 @@ export function resolveConflicts(
   for (let open = [...cases.values()]; ;) {
     for (let next = decided.pop(); next !== undefined; next = decided.pop()) follow(next);
     open = open.filter(({ counts }) => counts === undefined);
-    const first = open.length > 0 && pick ? cases.get(pick(open).id) : open.find(isCarried);
+    const first = open.length > 0 && pick ? cases.get(pick(open).id) : open.find(isSupported);
     if (first === undefined) break;
     for (const one of first.excluding) decide(one, false);
     decide(first, true);

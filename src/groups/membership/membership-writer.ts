@@ -163,9 +163,9 @@ export class MembershipWriter {
    * request for them.
    * @returns whether the box is for this device
    */
-  receiveSealedBox(letter: Uint8Array): boolean {
+  receiveSealedBox(box: Uint8Array): boolean {
     const { ring, sync, keepers, isGenuine } = this.#port;
-    const content = this.#boxSecretKey && openBox(this.#boxSecretKey, letter, ring.sealedBoxTag);
+    const content = this.#boxSecretKey && openBox(this.#boxSecretKey, box, ring.sealedBoxTag);
     if (content === undefined) return false;
     const list = listOf(content);
     const isNews = list.filter((one) => ring.add(one)).length > 0;

@@ -26,7 +26,7 @@ export function membershipReplicas(
   members: MembershipLog,
   contexts: readonly Uint8Array[],
   merge: (signed: readonly Uint8Array[]) => boolean,
-): { readonly roll: Replica; readonly more: Replica } {
+): { readonly membership: Replica; readonly more: Replica } {
   const replica = (isExtended: boolean): SetReplica => {
     return {
       isSet: true,
@@ -52,7 +52,7 @@ export function membershipReplicas(
       },
     };
   };
-  return { roll: replica(false), more: replica(true) };
+  return { membership: replica(false), more: replica(true) };
 }
 
 /** The secrets of key rotations that the membership log names. @param changed called when there is a new secret */

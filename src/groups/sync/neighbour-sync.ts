@@ -200,10 +200,10 @@ export class NeighbourSync {
    * Reads a neighbour's summaries: they may confirm this device's goodbye, and the version vector is a delivery receipt
    * for the messages of all devices of this user.
    */
-  #learned(from: PeerId, { [MEMBERSHIP_REPLICA]: roll, log: vector }: Readonly<Record<string, unknown>>): void {
+  #learned(from: PeerId, { [MEMBERSHIP_REPLICA]: membership, log: vector }: Readonly<Record<string, unknown>>): void {
     const { our, event, members, log } = this.#port;
     const wasPending = this.#goodbye.isPending;
-    this.#goodbye.onSummary(from, roll);
+    this.#goodbye.onSummary(from, membership);
     if (wasPending && !this.#goodbye.isPending) event.notify({ type: 'sync', ...this.state });
     const data = vector !== undefined && members.isIn(from) ? receiptIn(vector, our, members, log) : undefined;
     if (data !== undefined) this.#notify(from, 'got', data);

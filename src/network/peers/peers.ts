@@ -101,7 +101,7 @@ export const MAX_MEMBERS = 64;
 export class Peers {
   readonly router: MessageRouter;
   readonly overlays: Overlays;
-  readonly parcels: BulkTransfers;
+  readonly bulkTransfers: BulkTransfers;
   readonly #linkChanges = new LinkChangeSource(() => this.peers);
   readonly #options: PeersOptions;
   readonly #connections: ConnectionManager;
@@ -184,7 +184,7 @@ export class Peers {
       random.fork('people'),
     );
     this.#links = this.#makeLinks(transports);
-    this.parcels = new BulkTransfers(this.#links);
+    this.bulkTransfers = new BulkTransfers(this.#links);
     this.#names = new TopicNames(identity.id, () => host.topics);
     this.router = this.#makeRouter();
     this.#holePuncher = this.#makeHolePuncher();
@@ -548,16 +548,16 @@ export class Peers {
     return {
       onRefused: (reason, host) => events.count({ type: 'refused', reason, host }),
       onDialFailed: (peer, address, error) => events.emit({ type: 'dial-failed', peer, address, error }),
-      onUp: (peer, { dialled, host, isCarried }) => {
-        if (dialled === undefined && !isCarried) this.#directAddresses.inboundFrom(host);
+      onUp: (peer, { dialled, host, isRelayed }) => {
+        if (dialled === undefined && !isRelayed) this.#directAddresses.inboundFrom(host);
         const at = dialled === undefined ? undefined : parseAddress(dialled).url;
         // The address of a LAN listener rotates, so it is not remembered.
         const address = at === undefined || isNearbyAddress(at) ? undefined : at;
         if (address !== undefined) this.#addresses.worked(peer, address);
         if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
-        events.emit({ type: 'link-up', peer, dialled: dialled !== undefined, via: isCarried ? 'carried' : 'direct' });
+        events.emit({ type: 'link-up', peer, dialled: dialled !== undefined, via: isRelayed ? 'carried' : 'direct' });
         this.router.record(peer, this.#addresses.record);
-        this.#driver.dispatch({ type: 'Linked', peer, address, isCarried });
+        this.#driver.dispatch({ type: 'Linked', peer, address, isRelayed });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
           // The pals agent has sent its hello by now, so the watches, which must follow it, can be sent. If the link
@@ -568,9 +568,9 @@ export class Peers {
           this.#driver.dispatch({ type: 'Greeted', peer });
         });
       },
-      onMoved: (peer, isCarried) => {
-        events.emit({ type: 'link-moved', peer, via: isCarried ? 'carried' : 'direct' });
-        this.#driver.dispatch({ type: 'Linked', peer, address: undefined, isCarried });
+      onMoved: (peer, isRelayed) => {
+        events.emit({ type: 'link-moved', peer, via: isRelayed ? 'carried' : 'direct' });
+        this.#driver.dispatch({ type: 'Linked', peer, address: undefined, isRelayed });
       },
       onWoken: () => {
         this.#addresses.woke();
@@ -578,7 +578,7 @@ export class Peers {
         this.#driver.dispatch({ type: 'Woken' });
       },
       onMessage: (peer, message) => this.router.received(peer, message),
-      onParcel: (...piece) => this.parcels.received(...piece),
+      onBulkPiece: (...piece) => this.bulkTransfers.received(...piece),
       onDrained: (peer) => this.router.drained(peer),
       onDown: (peer, reason, isBroken) => {
         this.#driver.dispatch({ type: 'LinkLost', peer, reason, isBroken });

@@ -94,10 +94,10 @@ export type ChatUpdate =
  * @param as the user's own name for the group of a friend
  * @throws HearsayError as `node.group` and `node.accept` do
  */
-export async function enter(node: HearsayNode, place: string, as?: string): Promise<ChatGroup> {
-  const isLink = isMeantAsLink(place);
-  const entered = isLink ? 'invited' : node.groups.includes(place) ? 'again' : 'new';
-  const group = isLink ? await node.accept(place, as === undefined ? {} : { as }) : await node.group(place);
+export async function enter(node: HearsayNode, nameOrLink: string, as?: string): Promise<ChatGroup> {
+  const isLink = isMeantAsLink(nameOrLink);
+  const entered = isLink ? 'invited' : node.groups.includes(nameOrLink) ? 'again' : 'new';
+  const group = isLink ? await node.accept(nameOrLink, as === undefined ? {} : { as }) : await node.group(nameOrLink);
   return {
     name: group.name,
     me: node.name,

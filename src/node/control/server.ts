@@ -125,7 +125,7 @@ function streamReplies(socket: Socket, replies: Observable<() => string>): void 
     write();
   };
   socket.on('drain', write);
-  const telling = replies.subscribe({
+  const subscription = replies.subscribe({
     next: (reply) => {
       if (isOver) return;
       isOver = waiting.length === MAX_WAITING;
@@ -134,8 +134,8 @@ function streamReplies(socket: Socket, replies: Observable<() => string>): void 
     },
     complete: end,
   });
-  if (socket.destroyed) telling.unsubscribe();
-  else socket.once('close', () => telling.unsubscribe());
+  if (socket.destroyed) subscription.unsubscribe();
+  else socket.once('close', () => subscription.unsubscribe());
 }
 
 function tooSlow(): string {

@@ -17,13 +17,13 @@ import { lockForTab } from './tab-lock.ts';
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_STORE_FAILED`
  */
 export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
-  const place = new LockedDatabase(dir);
+  const locked = new LockedDatabase(dir);
   try {
-    await place.open(wait);
+    await locked.open(wait);
   } catch (error) {
     throw error instanceof HearsayError ? error : refused(dir, error);
   }
-  const { db } = place;
+  const { db } = locked;
   return {
     db,
     dropped: undefined,
@@ -35,8 +35,8 @@ export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandl
         });
       return new JournalInDatabase(db, keptBytes, isSynced, secret, recover);
     },
-    recover: () => place.reopen(),
-    release: () => place.close(),
+    recover: () => locked.reopen(),
+    release: () => locked.close(),
   };
 }
 

@@ -53,8 +53,8 @@ export const LOG_START: LogPosition = { bucket: 0, sequence: 0 };
  */
 export const AgentPart = { ran: 0, saved: 1, timer: 2, handed: 3 } as const;
 
-const LETTER = { header: 0x68, journal: 0x6a, values: 0x6d, agents: 0x61, ids: 0x73 } as const;
-const KINDS = Object.keys(LETTER) as readonly (keyof typeof LETTER)[];
+const PREFIX = { header: 0x68, journal: 0x6a, values: 0x6d, agents: 0x61, ids: 0x73 } as const;
+const KINDS = Object.keys(PREFIX) as readonly (keyof typeof PREFIX)[];
 const LOG_KEY_BYTES = 13;
 const TWO_TO_32 = 0x1_0000_0000;
 
@@ -75,15 +75,15 @@ interface KeyRange {
 }
 
 /** The key ranges that a start verifies: agent state, the database's header, and the values of the node itself. */
-export const VALUES_RANGES: readonly KeyRange[] = [LETTER.agents, LETTER.header, LETTER.values].map(rangeOf);
+export const VALUES_RANGES: readonly KeyRange[] = [PREFIX.agents, PREFIX.header, PREFIX.values].map(rangeOf);
 
 /** The key range of a journal that is stored in the database. */
-export const JOURNAL_RANGE: KeyRange = rangeOf(LETTER.journal);
+export const JOURNAL_RANGE: KeyRange = rangeOf(PREFIX.journal);
 
 /** The key of the journal's record at a position. */
 export function journalKey(position: number): Uint8Array {
   const key = new Uint8Array(9);
-  key[0] = LETTER.journal;
+  key[0] = PREFIX.journal;
   writeUint32(key, 1, Math.floor(position / TWO_TO_32));
   writeUint32(key, 5, position % TWO_TO_32);
   return key;
@@ -95,16 +95,16 @@ export function journalPosition(key: Uint8Array): number {
   return view.getUint32(1) * TWO_TO_32 + view.getUint32(5);
 }
 
-export type KeyKind = keyof typeof LETTER;
+export type KeyKind = keyof typeof PREFIX;
 
 /** Classifies a key by its first byte. @returns `undefined` for an unknown key */
 export function kindOf(key: Uint8Array): KeyKind | undefined {
-  return KINDS.find((kind) => LETTER[kind] === key[0]);
+  return KINDS.find((kind) => PREFIX[kind] === key[0]);
 }
 
 /** Whether the value of a key ends with a checksum. */
 export function hasChecksum(key: Uint8Array): boolean {
-  return !isSame(key, SCHEMA_KEY) && !isSame(key, MIGRATING_KEY) && key[0] !== LETTER.journal;
+  return !isSame(key, SCHEMA_KEY) && !isSame(key, MIGRATING_KEY) && key[0] !== PREFIX.journal;
 }
 
 /**
@@ -118,7 +118,7 @@ export function bucketOf(ms: number): number {
 /** The database key of a batch of rumor ids in the seen-log. */
 export function logKey({ bucket, sequence }: LogPosition): Uint8Array {
   const key = new Uint8Array(LOG_KEY_BYTES);
-  key[0] = LETTER.ids;
+  key[0] = PREFIX.ids;
   writeUint32(key, 1, bucket);
   writeUint32(key, 5, Math.floor(sequence / TWO_TO_32));
   writeUint32(key, 9, sequence % TWO_TO_32);
@@ -126,7 +126,7 @@ export function logKey({ bucket, sequence }: LogPosition): Uint8Array {
 }
 
 /** The first key after the seen-log. */
-export const LOG_END: Uint8Array = Uint8Array.of(LETTER.ids + 1);
+export const LOG_END: Uint8Array = Uint8Array.of(PREFIX.ids + 1);
 
 /**
  * Reads the seen-log position from the database key of a batch of rumor ids; `undefined` if the key has the wrong
@@ -145,7 +145,7 @@ export function isBefore(a: LogPosition, b: LogPosition): boolean {
 /** The database key of a value that belongs to the node itself, not to an agent, such as the address book. */
 export function valueKey(key: string): Uint8Array {
   const bytes = new Uint8Array(1 + 2 * key.length);
-  bytes[0] = LETTER.values;
+  bytes[0] = PREFIX.values;
   writeText(key, bytes, 1);
   return bytes;
 }
@@ -163,7 +163,7 @@ export function valueName(key: Uint8Array): string {
 export function agentKey(agent: string, part: number, name = ''): Uint8Array {
   const head = 5 + 2 * agent.length;
   const key = new Uint8Array(head + 1 + 2 * name.length);
-  key[0] = LETTER.agents;
+  key[0] = PREFIX.agents;
   // The length prefix keeps the keys of different agents apart, whatever their names are.
   writeUint32(key, 1, agent.length);
   writeText(agent, key, 5);
@@ -215,12 +215,12 @@ export function writeUint32(into: Uint8Array, at: number, value: number): void {
   for (let i = 0; i < 4; i += 1) into[at + i] = value >>> (24 - 8 * i);
 }
 
-function rangeOf(letter: number): KeyRange {
-  return { gte: Uint8Array.of(letter), lt: Uint8Array.of(letter + 1) };
+function rangeOf(prefix: number): KeyRange {
+  return { gte: Uint8Array.of(prefix), lt: Uint8Array.of(prefix + 1) };
 }
 
 function headerKey(name: string): Uint8Array {
-  return Uint8Array.from([LETTER.header, ...[...name].map((character) => character.charCodeAt(0))]);
+  return Uint8Array.from([PREFIX.header, ...[...name].map((character) => character.charCodeAt(0))]);
 }
 
 function isSame(a: Uint8Array, b: Uint8Array): boolean {

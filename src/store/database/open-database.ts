@@ -64,10 +64,11 @@ const inUse = new WeakMap<Database, Set<string>>();
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_NEWER_SCHEMA`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`, and
  * `HEARSAY_BAD_CONFIG` for the database of another app
  */
-export async function openDatabase(place: StoreLocation): Promise<OpenedDatabase> {
-  const handle = 'dir' in place ? await openDir(place.dir, place.wait ?? false) : await openGiven(place.level);
+export async function openDatabase(location: StoreLocation): Promise<OpenedDatabase> {
+  const handle =
+    'dir' in location ? await openDir(location.dir, location.wait ?? false) : await openGiven(location.level);
   try {
-    const header = await readHeader(handle.db, 'dir' in place ? place.dir : 'the database given');
+    const header = await readHeader(handle.db, 'dir' in location ? location.dir : 'the database given');
     const opened: OpenedDatabase = { ...handle, ...header, restoreHeader: () => restoreHeader(handle.db, opened) };
     return opened;
   } catch (error) {
@@ -83,7 +84,7 @@ export async function openDatabase(place: StoreLocation): Promise<OpenedDatabase
 }
 
 async function openGiven(db: Database): Promise<DatabaseHandle> {
-  const { root, prefix } = placeOf(db);
+  const { root, prefix } = locationOf(db);
   const prefixes = inUse.get(root) ?? new Set();
   if (prefixes.has(prefix))
     throw new HearsayError('HEARSAY_LOCKED', { field: 'store', message: 'Another node is using this database.' });
@@ -110,9 +111,9 @@ async function openGiven(db: Database): Promise<DatabaseHandle> {
  * The root database of a sublevel, and its prefix there. The pair identifies the sublevel, which object identity
  * cannot: each `sublevel` call makes a new object.
  */
-function placeOf(db: Database): { readonly root: Database; readonly prefix: string } {
+function locationOf(db: Database): { readonly root: Database; readonly prefix: string } {
   const { parent, prefix = '' } = db as { readonly parent?: Database | null; readonly prefix?: string };
-  return { root: parent ? placeOf(parent).root : db, prefix };
+  return { root: parent ? locationOf(parent).root : db, prefix };
 }
 
 /** Reads the database's header, and migrates an earlier schema. An empty database gets a new header first. */

@@ -164,8 +164,8 @@ export class IdRing<C extends Columns> {
     const table = this.#table;
     const words = this.#words;
     const mask = table.length - 1;
-    for (let place = hashIndex(this.#a, this.#b, this.#key, this.#shift); ; place = (place + 1) & mask) {
-      const slot = table[place]! - 1;
+    for (let bucket = hashIndex(this.#a, this.#b, this.#key, this.#shift); ; bucket = (bucket + 1) & mask) {
+      const slot = table[bucket]! - 1;
       if (slot < 0) return -1;
       const at = slot * WORDS;
       if (words[at] === this.#a && words[at + 1] === this.#b && words[at + 2] === this.#c && words[at + 3] === this.#d)
@@ -179,9 +179,9 @@ export class IdRing<C extends Columns> {
 
   #link(slot: number): void {
     const mask = this.#table.length - 1;
-    let place = this.#homeOf(slot);
-    while (this.#table[place] !== 0) place = (place + 1) & mask;
-    this.#table[place] = slot + 1;
+    let bucket = this.#homeOf(slot);
+    while (this.#table[bucket] !== 0) bucket = (bucket + 1) & mask;
+    this.#table[bucket] = slot + 1;
   }
 
   /** Removes a slot from the hash table by backward-shift deletion, so that no probe sequence ends too early. */
@@ -190,11 +190,11 @@ export class IdRing<C extends Columns> {
     const mask = table.length - 1;
     let hole = this.#homeOf(slot);
     while (table[hole] !== slot + 1) hole = (hole + 1) & mask;
-    for (let place = (hole + 1) & mask; table[place] !== 0; place = (place + 1) & mask) {
-      const home = this.#homeOf(table[place]! - 1);
-      if (((place - home) & mask) < ((place - hole) & mask)) continue;
-      table[hole] = table[place]!;
-      hole = place;
+    for (let bucket = (hole + 1) & mask; table[bucket] !== 0; bucket = (bucket + 1) & mask) {
+      const home = this.#homeOf(table[bucket]! - 1);
+      if (((bucket - home) & mask) < ((bucket - hole) & mask)) continue;
+      table[hole] = table[bucket]!;
+      hole = bucket;
     }
     table[hole] = 0;
   }

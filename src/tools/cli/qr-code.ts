@@ -11,10 +11,10 @@ const SQUARES = [' ', '▄', '▀', '█'];
 export async function showCode({ errors }: Terminal, link: string): Promise<void> {
   const { generate } = await import('lean-qr');
   const code = generate(link);
-  const places = Array.from({ length: code.size + 2 * MARGIN }, (_, i) => i - MARGIN);
+  const coordinates = Array.from({ length: code.size + 2 * MARGIN }, (_, i) => i - MARGIN);
   const isWhite = (x: number, y: number): number => (code.get(x, y) ? 0 : 1);
-  for (const y of places.filter((_, i) => i % 2 === 0)) {
-    const line = places.map((x) => SQUARES[2 * isWhite(x, y) + isWhite(x, y + 1)]).join('');
+  for (const y of coordinates.filter((_, i) => i % 2 === 0)) {
+    const line = coordinates.map((x) => SQUARES[2 * isWhite(x, y) + isWhite(x, y + 1)]).join('');
     // Without colours, assume a dark background, as most terminals have.
     errors.write(`${showsColours(errors) ? styled(errors, ['whiteBright', 'bgBlack'], line) : line}\n`);
   }

@@ -16,7 +16,7 @@ import { runRemoval } from './removal/removed-member-attack.ts';
 import { runAbsence } from './scenarios/offline-catch-up.ts';
 import { runChurn } from './scenarios/churn.ts';
 import { runCrash } from './scenarios/crash.ts';
-import { runDoors } from './scenarios/circuit-relays.ts';
+import { runRelays } from './scenarios/circuit-relays.ts';
 import { runEclipse } from './scenarios/eclipse.ts';
 import { runJoinStorm } from './scenarios/join-storm.ts';
 import { runKeepers } from './scenarios/keepers.ts';
@@ -68,7 +68,7 @@ export interface ScenarioFigures {
   readonly reach: ReturnType<typeof runReach>['figures'];
   readonly pass: ReturnType<typeof runPass>['figures'];
   readonly absence: ReturnType<typeof runAbsence>['figures'];
-  readonly doors: ReturnType<typeof runDoors>['figures'];
+  readonly doors: ReturnType<typeof runRelays>['figures'];
   readonly keepers: ReturnType<typeof runKeepers>['figures'];
   readonly strangers: ReturnType<typeof runStrangers>['figures'];
   readonly sybils: ReturnType<typeof runSybils>['figures'];
@@ -90,7 +90,7 @@ const SCENARIOS: { readonly [Name in Scenario]: (options: ScenarioOptions) => Sc
     reach: runReach,
     pass: runPass,
     absence: runAbsence,
-    doors: runDoors,
+    doors: runRelays,
     keepers: runKeepers,
     strangers: runStrangers,
     sybils: runSybils,

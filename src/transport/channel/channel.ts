@@ -35,7 +35,7 @@ export interface ChannelListener {
   /**
    * Delivers a piece of a bulk transfer (`sendParcel`), of which `leftBytes` remain. The listener may retain the bytes.
    */
-  onParcel(label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
+  onBulkPiece(label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** The peer sent goaway: it sends nothing more on this channel, but keeps reading until the connection closes. */
   onGoaway(reason: string): void;
   /** The channel has closed. Called exactly once, after all other callbacks. */
@@ -58,7 +58,7 @@ export interface ChannelOptions {
   readonly party: Party;
   readonly dialled: boolean;
   /** Whether the connection is relayed, and so perhaps slow. Then `bufferedBytes` also counts bytes in flight. */
-  readonly isCarried?: boolean;
+  readonly isRelayed?: boolean;
   /** The peer that must answer our dial, if we know it. */
   readonly expected: PeerId | undefined;
   /** Wall clock for certificates: ms since 1970, a whole number. */
@@ -112,7 +112,7 @@ export class SecureChannel {
   #askedBytes = 0;
   #readBytes = 0;
   /** The bulk transfer being received. Until it is complete, the connection delivers raw pieces and no frames. */
-  #parcel: { readonly label: Uint8Array; leftBytes: number } | undefined;
+  #bulk: { readonly label: Uint8Array; leftBytes: number } | undefined;
   #isFlushDue = false;
   #pongDue = false;
   #saidGoaway = false;
@@ -177,7 +177,7 @@ export class SecureChannel {
   get bufferedBytes(): number {
     return (
       this.#writer.bytes +
-      (this.#options.isCarried === true ? this.#sentBytes - this.#readBytes : this.#connection.bufferedBytes)
+      (this.#options.isRelayed === true ? this.#sentBytes - this.#readBytes : this.#connection.bufferedBytes)
     );
   }
 
@@ -198,9 +198,9 @@ export class SecureChannel {
    * closed.
    * @param label a few bytes by which the peer identifies the transfer
    */
-  sendParcel(label: Uint8Array, parts: readonly Uint8Array[]): void {
+  sendBulk(label: Uint8Array, parts: readonly Uint8Array[]): void {
     if (this.#state !== 'open' || this.#saidGoaway) return;
-    this.#control({ type: 'parcel', length: parts.reduce((sum, { length }) => sum + length, 0), label });
+    this.#control({ type: 'bulk', length: parts.reduce((sum, { length }) => sum + length, 0), label });
     this.#flush();
     const most = this.#connection.safeMessageBytes ?? MAX_MESSAGE_BYTES;
     for (const part of parts)
@@ -258,7 +258,7 @@ export class SecureChannel {
       this.#onAnswer();
       return this.#perform(this.#side.receive(message, this.#options.now()));
     }
-    if (this.#parcel !== undefined) return this.#onPiece(this.#parcel, message);
+    if (this.#bulk !== undefined) return this.#onPiece(this.#bulk, message);
     const refusal = this.#state === 'admission' ? readRefusal(message, this.#options.now()) : undefined;
     if (refusal !== undefined) return this.#fail(refusal);
     const frame = this.#receiving?.open(message);
@@ -270,12 +270,12 @@ export class SecureChannel {
     for (const inbound of read.inbound) this.#onInbound(inbound);
   }
 
-  #onPiece(parcel: { readonly label: Uint8Array; leftBytes: number }, piece: Uint8Array): void {
+  #onPiece(bulk: { readonly label: Uint8Array; leftBytes: number }, piece: Uint8Array): void {
     this.#frames += 1;
-    parcel.leftBytes -= piece.length;
-    if (piece.length === 0 || parcel.leftBytes < 0) return this.#fail({ reason: 'bad-length' });
-    if (parcel.leftBytes === 0) this.#parcel = undefined;
-    this.#options.listener.onParcel(parcel.label, piece, parcel.leftBytes);
+    bulk.leftBytes -= piece.length;
+    if (piece.length === 0 || bulk.leftBytes < 0) return this.#fail({ reason: 'bad-length' });
+    if (bulk.leftBytes === 0) this.#bulk = undefined;
+    this.#options.listener.onBulkPiece(bulk.label, piece, bulk.leftBytes);
   }
 
   #perform(step: HandshakeStep): void {
@@ -331,8 +331,7 @@ export class SecureChannel {
     if (isBytes(inbound)) return this.#options.listener.onMessage(inbound);
     if (inbound.type === 'goaway') return this.#options.listener.onGoaway(inbound.reason);
     if (inbound.type === 'resume') return this.#options.listener.onResume(inbound.number);
-    if (inbound.type === 'parcel' && inbound.length > 0)
-      this.#parcel = { label: inbound.label, leftBytes: inbound.length };
+    if (inbound.type === 'bulk' && inbound.length > 0) this.#bulk = { label: inbound.label, leftBytes: inbound.length };
     if (inbound.type === 'pong') this.#onAnswer();
     // One pong per event-loop turn answers any number of pings.
     if (inbound.type !== 'ping' || this.#pongDue) return;
@@ -366,7 +365,7 @@ export class SecureChannel {
    * relay, and the pong proves that the peer has read them.
    */
   #askIfRead(): void {
-    if (this.#options.isCarried === true && this.#sentBytes - this.#readBytes > ASK_FROM_BYTES) this.ping();
+    if (this.#options.isRelayed === true && this.#sentBytes - this.#readBytes > ASK_FROM_BYTES) this.ping();
   }
 
   #sendNow(message: Uint8Array): void {

@@ -45,7 +45,7 @@ export type Control =
   | { readonly type: 'pong' }
   | { readonly type: 'goaway'; readonly reason: string }
   | { readonly type: 'resume'; readonly number: number }
-  | { readonly type: 'parcel'; readonly length: number; readonly label: Uint8Array };
+  | { readonly type: 'bulk'; readonly length: number; readonly label: Uint8Array };
 
 /** A message or a control record, as parsed from a received frame. */
 export type Inbound = Uint8Array | Control;
@@ -67,7 +67,7 @@ const PING = 0;
 const PONG = 1;
 const GOAWAY = 2;
 const RESUME = 3;
-const PARCEL = 4;
+const BULK = 4;
 const NUMBER_BYTES = 6;
 const LENGTH_BYTES = 4;
 
@@ -261,8 +261,8 @@ function encodeControl(control: Control): Uint8Array {
   if (control.type === 'ping') return Uint8Array.of(PING);
   if (control.type === 'pong') return Uint8Array.of(PONG);
   if (control.type === 'resume') return Uint8Array.of(RESUME, ...encodeNumber(control.number, NUMBER_BYTES));
-  if (control.type === 'parcel')
-    return Uint8Array.of(PARCEL, ...encodeNumber(control.length, LENGTH_BYTES), ...control.label);
+  if (control.type === 'bulk')
+    return Uint8Array.of(BULK, ...encodeNumber(control.length, LENGTH_BYTES), ...control.label);
   return Uint8Array.of(GOAWAY, ...[...reasonText(control.reason)].map((character) => character.charCodeAt(0)));
 }
 
@@ -285,9 +285,9 @@ function decodeControl(body: Uint8Array): Control | FrameFault | undefined {
     case RESUME:
       if (body.length <= NUMBER_BYTES) return 'bad-control';
       return { type: 'resume', number: decodeNumber(body, NUMBER_BYTES) };
-    case PARCEL:
+    case BULK:
       if (body.length <= LENGTH_BYTES) return 'bad-control';
-      return { type: 'parcel', length: decodeNumber(body, LENGTH_BYTES), label: body.subarray(1 + LENGTH_BYTES) };
+      return { type: 'bulk', length: decodeNumber(body, LENGTH_BYTES), label: body.subarray(1 + LENGTH_BYTES) };
     default:
       return undefined;
   }

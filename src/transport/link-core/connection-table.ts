@@ -25,9 +25,9 @@ export interface ConnectionState {
   peer: PeerId | undefined;
   readonly hostPrefix: string;
   /** The host of the relay, if the connection came in through one. */
-  readonly carrier: string | undefined;
+  readonly relayHost: string | undefined;
   /** Whether the connection is relayed. Known once authenticated. */
-  isCarried: boolean;
+  isRelayed: boolean;
   stage: Stage;
   /** When the connection entered the current stage of its life cycle, such as `dialling` or `linked`. */
   sinceMs: number;
@@ -91,14 +91,14 @@ export class ConnectionTable {
     return this.#stages[stage].size;
   }
 
-  add(id: ConnectionId, stage: Stage, nowMs: number, hostPrefix = '', carrier?: string): ConnectionState {
+  add(id: ConnectionId, stage: Stage, nowMs: number, hostPrefix = '', relayHost?: string): ConnectionState {
     const connection: ConnectionState = {
       id,
       dialled: stage === 'dialling',
       peer: undefined,
       hostPrefix,
-      carrier,
-      isCarried: false,
+      relayHost,
+      isRelayed: false,
       stage,
       sinceMs: nowMs,
       frames: 0,

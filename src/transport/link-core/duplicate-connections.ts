@@ -31,7 +31,7 @@ export class DuplicateConnections {
   resolve(peer: PeerId, current: ConnectionState, challenger: ConnectionState): void {
     if (!this.#beats(peer, challenger, current)) {
       // A relayed duplicate suggests that the peer has lost the direct connection without this node noticing.
-      if (challenger.isCarried) this.#context.probe(current, PROBE_TIMEOUT_MS);
+      if (challenger.isRelayed) this.#context.probe(current, PROBE_TIMEOUT_MS);
       return this.#lose(peer, challenger);
     }
     this.#switch(peer, current, challenger);
@@ -50,7 +50,7 @@ export class DuplicateConnections {
 
   #beats(peer: PeerId, challenger: ConnectionState, current: ConnectionState): boolean {
     if (current.heardGoaway) return true;
-    if (challenger.isCarried !== current.isCarried) return current.isCarried;
+    if (challenger.isRelayed !== current.isRelayed) return current.isRelayed;
     if (challenger.dialled === current.dialled) return true;
     if (this.#context.nowMs - current.sinceMs > STABLE_MS) return true;
     return challenger.dialled === this.#decidesFor(peer);

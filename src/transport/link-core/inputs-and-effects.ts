@@ -52,20 +52,20 @@ export type LinkInput =
   | { readonly type: 'DialRequested'; readonly connection: ConnectionId }
   /**
    * An inbound connection, with a new id. `hostPrefix`: the address range that one attacker is assumed to hold, or ""
-   * if unknown. `carrier`: the host of the relay, if the connection is relayed.
+   * if unknown. `relayHost`: the host of the relay, if the connection is relayed.
    */
   | {
       readonly type: 'Accepted';
       readonly connection: ConnectionId;
       readonly hostPrefix: string;
-      readonly carrier: string | undefined;
+      readonly relayHost: string | undefined;
     }
-  /** The handshake succeeded. `isCarried`: the connection is relayed. */
+  /** The handshake succeeded. `isRelayed`: the connection is relayed. */
   | {
       readonly type: 'Authenticated';
       readonly connection: ConnectionId;
       readonly peer: PeerId;
-      readonly isCarried: boolean;
+      readonly isRelayed: boolean;
     }
   /** The peer sends nothing more on this connection. */
   | { readonly type: 'GoawayReceived'; readonly connection: ConnectionId; readonly reason: string }

@@ -80,9 +80,9 @@ export class LinkCore {
       case 'DialRequested':
         return this.#onDialRequested(input.connection);
       case 'Accepted':
-        return this.#onAccepted(input.connection, input.hostPrefix, input.carrier);
+        return this.#onAccepted(input.connection, input.hostPrefix, input.relayHost);
       case 'Authenticated':
-        return this.#onAuthenticated(input.connection, input.peer, input.isCarried);
+        return this.#onAuthenticated(input.connection, input.peer, input.isRelayed);
       case 'GoawayReceived':
         return this.#onGoawayReceived(input.connection, input.reason);
       case 'Closed':
@@ -104,45 +104,45 @@ export class LinkCore {
 
   #onDialRequested(id: ConnectionId): void {
     const { connections, closing, nowMs } = this.#context;
-    const room = this.#context.mayDial(connections.count('dialling'));
-    if (closing || !room)
+    const hasRoom = this.#context.mayDial(connections.count('dialling'));
+    if (closing || !hasRoom)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'full' });
     connections.add(id, 'dialling', nowMs);
     this.#context.emit({ type: 'Dial', connection: id });
   }
 
-  #onAccepted(id: ConnectionId, hostPrefix: string, carrier: string | undefined): void {
+  #onAccepted(id: ConnectionId, hostPrefix: string, relayHost: string | undefined): void {
     const { connections, limits, closing, nowMs } = this.#context;
     const ofPrefix =
       hostPrefix === '' ? 0 : connections.in('accepted').filter((other) => other.hostPrefix === hostPrefix).length;
     // All callers through one relay share `maxHalfOpenPerPrefix` handshake slots, so one caller may take only half.
-    const room = ofPrefix < limits.maxHalfOpenPerPrefix * (carrier === undefined ? 1 : 1 / 2);
-    if (closing || !room)
+    const hasRoom = ofPrefix < limits.maxHalfOpenPerPrefix * (relayHost === undefined ? 1 : 1 / 2);
+    if (closing || !hasRoom)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });
     // A legitimate handshake takes two round trips, so the oldest half-open connection is the likeliest to be an
     // attacker's.
-    const [oldest] = this.#halfOpenToEvict(carrier);
+    const [oldest] = this.#halfOpenToEvict(relayHost);
     if (oldest !== undefined) this.#cut(oldest, 'half-open');
-    connections.add(id, 'accepted', nowMs, hostPrefix, carrier);
+    connections.add(id, 'accepted', nowMs, hostPrefix, relayHost);
   }
 
   /** The half-open connections that a new one may evict, oldest first. Empty while there is room. */
-  #halfOpenToEvict(carrier: string | undefined): readonly ConnectionState[] {
+  #halfOpenToEvict(relayHost: string | undefined): readonly ConnectionState[] {
     const { connections, limits } = this.#context;
     const halfOpen = connections.in('accepted');
     // A relay may lie about its callers, so all its connections share the slots of one address range.
-    const ofCarrier = carrier === undefined ? [] : halfOpen.filter((other) => other.carrier === carrier);
-    if (ofCarrier.length >= limits.maxHalfOpenPerPrefix) return ofLargestOwner(ofCarrier, (other) => other.hostPrefix);
+    const ofRelay = relayHost === undefined ? [] : halfOpen.filter((other) => other.relayHost === relayHost);
+    if (ofRelay.length >= limits.maxHalfOpenPerPrefix) return ofLargestOwner(ofRelay, (other) => other.hostPrefix);
     return halfOpen.length >= limits.maxHalfOpen ? ofLargestOwner(halfOpen, rangeOf) : [];
   }
 
-  #onAuthenticated(id: ConnectionId, peer: PeerId, isCarried: boolean): void {
+  #onAuthenticated(id: ConnectionId, peer: PeerId, isRelayed: boolean): void {
     const { connections, links, limits, self } = this.#context;
     const connection = connections.get(id);
     if (connection?.stage !== 'accepted' && connection?.stage !== 'dialling') return;
     const current = links.get(peer);
     connection.peer = peer;
-    connection.isCarried = isCarried;
+    connection.isRelayed = isRelayed;
     if (peer === self) {
       this.#refuse(connection, 'self');
     } else if (current !== undefined) {
@@ -152,7 +152,7 @@ export class LinkCore {
     } else {
       this.#context.assignLink(peer, connection);
       this.#context.emit({ type: 'Up', peer, connection: connection.id });
-      if (connection.carrier !== undefined) this.#freeRelayCircuits(connection.carrier);
+      if (connection.relayHost !== undefined) this.#freeRelayCircuits(connection.relayHost);
     }
   }
 
@@ -160,10 +160,10 @@ export class LinkCore {
    * Evicts an idle link through a relay if idle links hold more than half of this node's circuits there. The relay
    * allows few circuits, and cannot tell which ones this node needs.
    */
-  #freeRelayCircuits(carrier: string): void {
+  #freeRelayCircuits(relayHost: string): void {
     const { links, limits, needOf } = this.#context;
     const idle = [...links].flatMap(([peer, link]) =>
-      link.carrier === carrier && needOf(peer) === 'idle' ? [link] : [],
+      link.relayHost === relayHost && needOf(peer) === 'idle' ? [link] : [],
     );
     const [oldest] =
       idle.length > limits.maxCallsPerCallee / 2 ? ofLargestOwner(idle, ({ hostPrefix }) => hostPrefix) : [];

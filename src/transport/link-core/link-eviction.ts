@@ -29,6 +29,6 @@ export function linkToEvict(
  * The address range that a connection counts against. A relay may lie about its callers, so all its connections count
  * as one range.
  */
-export function rangeOf({ id, hostPrefix, carrier }: ConnectionState): string {
-  return carrier ?? (hostPrefix === '' ? `connection ${id}` : hostPrefix);
+export function rangeOf({ id, hostPrefix, relayHost }: ConnectionState): string {
+  return relayHost ?? (hostPrefix === '' ? `connection ${id}` : hostPrefix);
 }

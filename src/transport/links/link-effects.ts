@@ -16,7 +16,7 @@ export interface OpenLink {
   connection: ConnectionId;
   channel: SecureChannel;
   /** Whether the current connection is relayed. */
-  isCarried: boolean;
+  isRelayed: boolean;
   /** Messages sent over all connections of the link, which is the next sequence number. */
   sent: number;
   readonly order: ReorderBuffer;
@@ -110,7 +110,7 @@ export class LinkEffectRunner {
     const info = {
       dialled: connection?.address,
       host: connection?.channel?.remoteHost ?? '',
-      isCarried: connection?.isCarried === true,
+      isRelayed: connection?.isRelayed === true,
     };
     this.#eventQueue.add(() => this.#options.events.onUp(peer, info));
   }
@@ -118,16 +118,16 @@ export class LinkEffectRunner {
   #switch(peer: PeerId, id: ConnectionId): void {
     const link = this.#openLinks.get(peer);
     assert(link !== undefined, 'only a link can move');
-    const wasCarried = link.isCarried;
-    const { isCarried, channel } = Object.assign(link, this.#over(id));
+    const wasRelayed = link.isRelayed;
+    const { isRelayed, channel } = Object.assign(link, this.#over(id));
     channel.resume(link.sent);
-    if (wasCarried !== isCarried) this.#eventQueue.add(() => this.#options.events.onMoved(peer, isCarried));
+    if (wasRelayed !== isRelayed) this.#eventQueue.add(() => this.#options.events.onMoved(peer, isRelayed));
   }
 
-  #over(connection: ConnectionId): Pick<OpenLink, 'connection' | 'channel' | 'isCarried'> {
-    const { channel, isCarried = false } = this.#connections.get(connection) ?? {};
+  #over(connection: ConnectionId): Pick<OpenLink, 'connection' | 'channel' | 'isRelayed'> {
+    const { channel, isRelayed = false } = this.#connections.get(connection) ?? {};
     assert(channel !== undefined, 'an authenticated connection has a channel');
-    return { connection, channel, isCarried };
+    return { connection, channel, isRelayed };
   }
 
   #setTimer(delayMs: number): void {

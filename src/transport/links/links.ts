@@ -78,9 +78,9 @@ export class Links {
       listenerFor: (connection) => ({
         onReady: (peer) => this.#onReady(connection, peer),
         onMessage: (message) => this.#onMessage(connection, message),
-        onParcel: (...piece) => {
+        onBulkPiece: (...piece) => {
           const peer = connection.channel?.peer;
-          if (peer !== undefined && this.#openLinks.has(peer)) events.onParcel(peer, ...piece);
+          if (peer !== undefined && this.#openLinks.has(peer)) events.onBulkPiece(peer, ...piece);
         },
         onResume: (number) => this.#reorder(connection, (order) => order.resumed(connection.id, number)),
         onGoaway: (reason) => this.#happened({ type: 'GoawayReceived', connection: connection.id, reason }),
@@ -115,7 +115,7 @@ export class Links {
    * Listens through a reservation at the relay `friend`. The listener can be closed on its own.
    * @throws HearsayError as {@link listen}
    */
-  async openDoor(address: string, friend: PeerId): Promise<Listening> {
+  async listenAtRelay(address: string, friend: PeerId): Promise<Listening> {
     return this.#closable(await this.#listen(address, (socket) => this.#accept(socket, friend)));
   }
 
@@ -224,10 +224,10 @@ export class Links {
    * Sends a bulk transfer; see {@link SecureChannel.sendParcel}. If the link migrates, messages may overtake it.
    * @returns `false` if there is no link
    */
-  sendParcel(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
+  sendBulk(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
     const link = this.#openLinks.get(peer);
     if (link === undefined) return false;
-    link.channel.sendParcel(label, parts);
+    link.channel.sendBulk(label, parts);
     this.#checkBuffer(link);
     return true;
   }
@@ -248,8 +248,8 @@ export class Links {
   }
 
   /** Whether the link to the peer is relayed. */
-  isCarried(peer: PeerId): boolean {
-    return this.#openLinks.get(peer)?.isCarried === true;
+  isRelayed(peer: PeerId): boolean {
+    return this.#openLinks.get(peer)?.isRelayed === true;
   }
 
   /**
@@ -375,12 +375,12 @@ export class Links {
       type: 'Accepted',
       connection: connection.id,
       hostPrefix: hostPrefix(socket.remoteHost),
-      carrier: socket.carrier,
+      relayHost: socket.carrier,
     });
   }
 
   #onReady(connection: OpenConnection, peer: PeerId): void {
-    this.#step({ type: 'Authenticated', connection: connection.id, peer, isCarried: connection.isCarried });
+    this.#step({ type: 'Authenticated', connection: connection.id, peer, isRelayed: connection.isRelayed });
     if (!connection.reported) connection.request?.resolve(peer);
     connection.reported = true;
     this.#eventQueue.deliver();

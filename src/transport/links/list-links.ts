@@ -14,13 +14,13 @@ export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections:
     if (address !== undefined) hosts.set(parseAddress(address).url, peer);
   }
   return [...openLinks].map(([peer, { connection, channel }]) => {
-    const { address, isCarried = false, via } = connections.get(connection) ?? {};
+    const { address, isRelayed = false, via } = connections.get(connection) ?? {};
     const { sentBytes, receivedBytes, rttMs, version } = channel;
     channel.ping();
     return {
       peer,
-      isCarried,
-      via: via ?? (isCarried && address !== undefined ? hosts.get(relayOf(address)) : undefined),
+      isCarried: isRelayed,
+      via: via ?? (isRelayed && address !== undefined ? hosts.get(relayOf(address)) : undefined),
       address,
       sentBytes,
       receivedBytes,

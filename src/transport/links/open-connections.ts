@@ -45,7 +45,7 @@ export interface OpenConnection {
   request: DialRequest | undefined;
   channel: SecureChannel | undefined;
   /** Whether the connection is relayed. */
-  isCarried: boolean;
+  isRelayed: boolean;
   /** The relay through which an inbound connection came. */
   via: PeerId | undefined;
   /** Whether the connection became a link, or its failure has been reported. */
@@ -133,7 +133,7 @@ export class OpenConnections {
       socket: undefined,
       request: undefined,
       channel: undefined,
-      isCarried: false,
+      isRelayed: false,
       via: undefined,
       reported: false,
     };
@@ -167,13 +167,13 @@ export class OpenConnections {
     const isFriend = (): boolean =>
       connection.channel?.peer === undefined || needOf === undefined || needOf(connection.channel.peer) === 'needed';
     const { dialled, address, expected } = connection;
-    connection.isCarried =
+    connection.isRelayed =
       address === undefined ? socket.carrier !== undefined : isRelayAddress(parseAddress(address).url);
     connection.channel = new SecureChannel({
       connection: socket,
       party: this.#staticKey.party(now()),
       dialled,
-      isCarried: connection.isCarried,
+      isRelayed: connection.isRelayed,
       expected,
       now,
       inTurn: (listener) => this.#readScheduler.share(socket, listener, isFriend),

@@ -13,10 +13,10 @@ export interface LinkEvents {
    */
   onUp(
     peer: PeerId,
-    info: { readonly dialled: string | undefined; readonly host: string; readonly isCarried: boolean },
+    info: { readonly dialled: string | undefined; readonly host: string; readonly isRelayed: boolean },
   ): void;
-  /** The link migrated from a relayed connection to a direct one, or back. `isCarried`: it is now relayed. */
-  onMoved(peer: PeerId, isCarried: boolean): void;
+  /** The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. */
+  onMoved(peer: PeerId, isRelayed: boolean): void;
   /** The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. */
   onDown(peer: PeerId, reason: string, isBroken: boolean): void;
   /**
@@ -27,7 +27,7 @@ export interface LinkEvents {
   /**
    * Delivers a piece of a bulk transfer (`sendParcel`), of which `leftBytes` remain. The receiver may retain the bytes.
    */
-  onParcel(peer: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
+  onBulkPiece(peer: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** We refused an inbound connection. */
   onRefused(reason: string, host: string): void;
   /** A dial failed. `peer`: the one that we expected there, if any. */

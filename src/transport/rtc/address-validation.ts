@@ -38,7 +38,7 @@ export interface Caller extends UdpSender {
   readonly called: string;
   readonly name: string;
   readonly password: string;
-  readonly door: string;
+  readonly relayPath: string;
   /** The caller's latest packet, which is still unanswered. */
   readonly packet: Buffer;
 }
@@ -49,7 +49,7 @@ interface Challenged extends Caller {
 
 /** The STUN username of a caller: `<this node's username fragment>:<the caller's>`. */
 const CALL =
-  /^(?<called>(?<password>(?:[0-9a-f]{2}){22,64})(?<door>\/wait|\/to\/[0-9a-f]{32})?):(?<name>[A-Za-z0-9+/]{4,256})$/;
+  /^(?<called>(?<password>(?:[0-9a-f]{2}){22,64})(?<relayPath>\/wait|\/to\/[0-9a-f]{32})?):(?<name>[A-Za-z0-9+/]{4,256})$/;
 
 export class AddressValidator {
   readonly #password: string;
@@ -110,7 +110,7 @@ export function makeRoom(opening: readonly { readonly caller: Caller; cancel(): 
 }
 
 function callerOf(username: string, packet: Buffer, from: UdpSender): Caller | undefined {
-  const { called = '', name = '', password: digits = '', door = '' } = CALL.exec(username)?.groups ?? {};
+  const { called = '', name = '', password: digits = '', relayPath = '' } = CALL.exec(username)?.groups ?? {};
   const password = Buffer.from(digits, 'hex').toString('latin1');
-  return ICE_TEXT.test(password) ? { ...from, called, name, password, door, packet } : undefined;
+  return ICE_TEXT.test(password) ? { ...from, called, name, password, relayPath, packet } : undefined;
 }

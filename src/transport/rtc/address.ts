@@ -14,10 +14,10 @@ export interface RtcAddress {
   /** The SHA-256 hash of the listener's DTLS certificate, in base64url; "" if the address has no fingerprint. */
   readonly fingerprint: string;
   /** The relay path: `/wait`, `/to/<reservation id>` or "". */
-  readonly door: string;
+  readonly relayPath: string;
 }
 
-const FORM = /^rtc:\/\/[^/]+(?:\/(?<fingerprint>[\w-]{43}))?(?<door>\/.*)?$/;
+const FORM = /^rtc:\/\/[^/]+(?:\/(?<fingerprint>[\w-]{43}))?(?<relayPath>\/.*)?$/;
 
 /**
  * Parses an `rtc://` address.
@@ -26,14 +26,14 @@ const FORM = /^rtc:\/\/[^/]+(?:\/(?<fingerprint>[\w-]{43}))?(?<door>\/.*)?$/;
  */
 export function rtcAddress(text: string, use: 'dial' | 'listen'): RtcAddress {
   const { url, host, port } = parseAddress(text);
-  const { fingerprint = '', door = '' } = FORM.exec(url)?.groups ?? {};
+  const { fingerprint = '', relayPath = '' } = FORM.exec(url)?.groups ?? {};
   const isWhole =
     url.startsWith('rtc://') &&
     parseIp(host) !== undefined &&
     port !== undefined &&
-    door === pathSuffixIn(url) &&
+    relayPath === pathSuffixIn(url) &&
     (use === 'listen' || fingerprint !== '');
-  if (isWhole) return { url, host, port, fingerprint, door };
+  if (isWhole) return { url, host, port, fingerprint, relayPath };
   const rule =
     use === 'dial'
       ? 'to be rtc://<IP address>:<port>/<fingerprint>, as the other node prints it'

@@ -51,9 +51,9 @@ export function dial(open: Open, to: RtcAddress, signal: AbortSignal): Promise<C
  * certificate's fingerprint.
  * @param password the dialler's ICE password
  */
-function listenerAt({ host, port, fingerprint, door }: RtcAddress, password: string): EndpointDescription {
+function listenerAt({ host, port, fingerprint, relayPath }: RtcAddress, password: string): EndpointDescription {
   const digits = Buffer.from(fingerprint, 'base64').toString('hex'); // also decodes base64url
-  const name = Buffer.from(password).toString('hex') + door;
+  const name = Buffer.from(password).toString('hex') + relayPath;
   return { name, password: digits, fingerprint: digits, part: 'answer', candidates: [{ host, port }] };
 }
 

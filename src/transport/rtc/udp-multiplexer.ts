@@ -89,13 +89,13 @@ export class UdpMultiplexer {
   }
 
   #receive(proxy: LoopbackProxy): void {
-    const { host, door } = proxy.caller;
+    const { host, relayPath } = proxy.caller;
     if (this.reception === undefined) return proxy.end();
     const { onConnection, onVisitor } = this.reception;
-    if (door === '' || onVisitor === undefined) return void this.#connect(proxy, onConnection);
+    if (relayPath === '' || onVisitor === undefined) return void this.#connect(proxy, onConnection);
     // `refuse` does nothing: a refused caller gets no response, and its dial times out.
     onVisitor({
-      path: door,
+      path: relayPath,
       remoteHost: host,
       admit: () => (proxy.isOver ? undefined : this.#connect(proxy, ignore)),
       refuse: ignore,

@@ -113,11 +113,11 @@ export class ProxySelector<Body> {
     const stands = fixed !== undefined && candidates.includes(fixed);
     if (stands && !tried.has(fixed)) return fixed;
     const chosen = this.#palsFirst(candidates.filter((peer) => !tried.has(peer)));
-    const room = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
+    const hasRoom = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
     // Remember the chosen proxy as the fixed route for this sender's rumors, unless the sender has a usable route
     // already. That route was then skipped only because this rumor has visited its proxy before, so the substitute
     // serves this one rumor.
-    if (!stands && chosen !== undefined && room) epoch.successors.set(from, chosen);
+    if (!stands && chosen !== undefined && hasRoom) epoch.successors.set(from, chosen);
     return chosen;
   }
 

@@ -25,39 +25,39 @@ async function members() {
 }
 
 test('calls in a group outlive the chat around them, evict none of it, and reach a member who was away', async () => {
-  const { town, groups, lists } = await members();
-  town.away([2]);
+  const { town: simulation, groups, lists } = await members();
+  simulation.away([2]);
   for (let i = 0; i < 100; i += 1) {
-    await town.apps[0]!.call.add(`call ${i}`);
+    await simulation.apps[0]!.call.add(`call ${i}`);
     await groups[0]!.send(`chat ${i}`);
   }
-  await town.apps[2]!.call.add('apart');
-  town.back();
-  await town.pass(120_000);
+  await simulation.apps[2]!.call.add('apart');
+  simulation.back();
+  await simulation.pass(120_000);
   expect(lists[0]).toHaveLength(101);
   expect(lists).toEqual([lists[0], lists[0], lists[0]]);
   expect(groups.map(({ history }) => history.length)).toEqual([5, 5, 5]);
-  expect(town.apps.map(({ isComplete }) => isComplete)).toEqual([true, true, true]);
-  await town.close();
+  expect(simulation.apps.map(({ isComplete }) => isComplete)).toEqual([true, true, true]);
+  await simulation.close();
 });
 
 test('a call that would pass the limit of a group fails and changes nothing, after a warning', async () => {
-  const { town, lists } = await members();
-  const [app, events] = [town.apps[0]!, [] as string[]];
+  const { town: simulation, lists } = await members();
+  const [app, events] = [simulation.apps[0]!, [] as string[]];
   app.events$.subscribe(({ name }) => events.push(name));
-  town.away([1, 2]);
+  simulation.away([1, 2]);
   const large = 'x'.repeat(1_000_000);
   for (let i = 0; i < 16; i += 1) await app.call.add(large);
   expect(events).toEqual(['nearly-full']);
   await expect(app.call.add(large)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
   expect(lists[0]!.length).toBe(16);
-  await town.close();
+  await simulation.close();
 });
 
 test('a method without an argument is shared in a group', async () => {
-  const { town, lists } = await members();
-  await town.apps[0]!.call.mark(undefined);
-  await town.pass(60_000);
+  const { town: simulation, lists } = await members();
+  await simulation.apps[0]!.call.mark(undefined);
+  await simulation.pass(60_000);
   expect(lists).toEqual([['!'], ['!'], ['!']]);
-  await town.close();
+  await simulation.close();
 });

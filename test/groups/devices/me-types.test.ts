@@ -94,7 +94,7 @@ test('a friend for whom a device has no room does not keep groups from it', asyn
   expect(linesOf(await phone.group<string>('notes'))).toEqual(['Ann: Buy stamps']);
 });
 
-test('a friend with two devices takes the room of one', async () => {
+test('a friend with two devices counts once against the limit', async () => {
   const friends = new Friends();
   const [laptop, dan] = [await friends.node('Ann'), await friends.node('Dan')];
   const cat = await friends.node('Cat', { limits: { maxPals: 1 } });

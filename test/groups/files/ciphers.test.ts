@@ -1,4 +1,4 @@
-/** Parcels open however they were cut, whichever side runs in a browser. */
+/** Encrypted chunks open however they were cut, whichever side runs in a browser. */
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { concat } from '../../../src/base/util/concat.ts';

@@ -158,7 +158,7 @@ test('a slow member does not hold up the end of a photo', () => {
   expect(network.run(fileOf(5e6))).toBeLessThan(1_500);
 });
 
-test('whoever jumps ahead in a film gets that place at once, and the beginning later', () => {
+test('a viewer who seeks in a video gets that range at once, and the beginning later', () => {
   const file = fileOf(100 * CHUNK_BYTES);
   const network = new Network({ [ANN]: near });
   let jumpedMs = Infinity;

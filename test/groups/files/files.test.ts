@@ -32,12 +32,12 @@ class Member {
   #last = 0;
   readonly port: FilesPort = {
     clock: { now: () => 0, after: (_delayMs, run) => ((this.tick = run), () => (this.tick = () => undefined)) },
-    parcels: {
+    bulkTransfers: {
       expect: () => (this.awaited.add((this.#last += 1)), this.#last),
       forget: (number) => void this.awaited.delete(number),
       isFull: () => false,
       send: () => undefined,
-      isCarried: () => false,
+      isRelayed: () => false,
     },
     online: () => this.online,
     isMember: () => true,
@@ -123,11 +123,12 @@ test('a member whose link broke is asked again a moment later', async () => {
   clock.mockRestore();
 });
 
-test('files that load by themselves and never end have no more room than others, and the app can ask for one', async () => {
-  const takes: Parameters<FilesPort['parcels']['expect']>[1][] = [];
+test('files that load by themselves and never end get the same quota as others, and the app can ask for one', async () => {
+  const takes: Parameters<FilesPort['bulkTransfers']['expect']>[1][] = [];
   const [giver, member] = [new Member(), new Member()];
-  const send: FilesPort['parcels']['send'] = (_to, number, form, parts) => takes[number - 1]!(concat(parts), 0, form);
-  const ann = new Files(await store(), { ...giver.port, parcels: { ...giver.port.parcels, send } });
+  const send: FilesPort['bulkTransfers']['send'] = (_to, number, form, parts) =>
+    takes[number - 1]!(concat(parts), 0, form);
+  const ann = new Files(await store(), { ...giver.port, bulkTransfers: { ...giver.port.bulkTransfers, send } });
   const photos: Attachment[] = [];
   for (const size of [300_000, 300_001, 300_002, 300_003]) photos.push(await ann.attach(new Uint8Array(size), {}));
   let givesAll = false;
@@ -138,7 +139,7 @@ test('files that load by themselves and never end have no more room than others,
   place.begin = (file, ...about) => begin(file, ...about).finally(() => begun.add(file));
   const files = new Files(place, {
     ...member.port,
-    parcels: { ...member.port.parcels, expect: (_from, take) => takes.push(take) },
+    bulkTransfers: { ...member.port.bulkTransfers, expect: (_from, take) => takes.push(take) },
     tell: (_to, question, answer) =>
       givesAll || readChunkRequest(question)!.chunk === HASHES ? void ann.asked(ANN, question, answer) : answer(BUSY),
     keptBytes: () => 700_000,

@@ -485,7 +485,7 @@ test('an aborted call ends alone, and loading stops with the last one', async ()
   await expect(file.blob({ signal: 5 as never })).rejects.toMatchObject({ field: 'signal' });
 });
 
-test('delete frees the room of a file, also of an unsent one, and a file that somebody has loads again', async () => {
+test('delete frees the storage of a file, also of an unsent one, and a file that somebody has loads again', async () => {
   const friends = new Friends();
   const ann = await friends.join();
   const bob = await friends.join(await ann.group.invite());

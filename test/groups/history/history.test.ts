@@ -132,7 +132,7 @@ test('a message that came late shows when all those around it are gone', () => {
   expect([history.hasOlder, ...textsOf(history).slice(0, 2)]).toEqual([false, '105', '200']);
 });
 
-test('a message that comes late is news at once, and stands in its place once somebody scrolls there', () => {
+test('a message that comes late is news at once, and stands in its position once somebody scrolls there', () => {
   const history = historyOf();
   const entries = Array.from({ length: 30 }, (_, i) => entry(ann, i + 1, 10 * i));
   history.restore(entries, false);

@@ -106,7 +106,7 @@ describe('while the inviter is offline', () => {
     expect([again.pals.targets(), guest.pals.targets(), names(trip)]).toEqual([[bob.id], [], ['Ann', 'Bob', 'Cat']]);
   });
 
-  test('a member that was offline when the link was made honours its first place, with the group closed', async () => {
+  test('a member that was offline when the link was made honours its first link key, with the group closed', async () => {
     const friends = new Friends();
     const [[ann, trip], [bob]] = await friends.group('Ann', 'Bob');
     await bob.close();
@@ -122,7 +122,7 @@ describe('while the inviter is offline', () => {
     await named(await dan.accept<string>(link), 'Ann', 'Bob', 'Cat', 'Dan');
   });
 
-  test("the inviter's second device honours the link, and the newcomer's takes no place", async () => {
+  test("the inviter's second device honours the link, and the newcomer's takes no link key", async () => {
     const friends = new Friends();
     const ann = await friends.node('Ann');
     const trip = await ann.group<string>('trip');
@@ -142,7 +142,7 @@ describe('while the inviter is offline', () => {
 });
 
 describe('another attempt', () => {
-  test('takes no second place if the newcomer crashed before it saved the welcome', async () => {
+  test('takes no second link key if the newcomer crashed before it saved the welcome', async () => {
     const { friends, atBob, link } = await annAway({ people: 2 });
     const remains = await crashed(await friends.node('Cat'));
     const first = await friends.node('Cat', {}, { ...remains, store: newRemains('lost').store });
@@ -259,7 +259,7 @@ describe('a link is worth nothing', () => {
   });
 });
 
-test('two people who use one place at members who are apart are both out, and the key rotates', async () => {
+test('two people who use one link key at members who are apart are both out, and the key rotates', async () => {
   const friends = new Friends();
   const [[ann, trip], [bob], [dan]] = await friends.group('Ann', 'Bob', 'Dan');
   const link = await trip.invite(ANY);
@@ -277,7 +277,7 @@ test('two people who use one place at members who are apart are both out, and th
   expect(atEve.history).toEqual([]);
 });
 
-describe('open places', () => {
+describe('unused link keys', () => {
   test('count under v2 among the 32 of the inviter, and a link that does not fit changes nothing', async () => {
     const [[, trip]] = await new Friends(2).group('Ann', 'Bob');
     await expect(trip.invite({ ...ANY, people: 32 })).rejects.toMatchObject({ code: 'HEARSAY_OVERLOADED' });
@@ -439,7 +439,7 @@ describe('under group protocol v3', () => {
     return { friends, ann, trip, bob, atBob, dan, atDan };
   }
 
-  test('a member admits the newcomer, and `uninvite` ends the other places', async () => {
+  test('a member admits the newcomer, and `uninvite` ends the other link keys', async () => {
     const { friends, trip, bob, atBob, atDan } = await ranked();
     const link = await atBob.invite({ ...ANY, people: 3 });
     await bob.close();
@@ -455,7 +455,7 @@ describe('under group protocol v3', () => {
     expect([names(trip), membersOf(trip).secrets]).toEqual([['Ann', 'Bob', 'Cat', 'Dan'], []]);
   });
 
-  test('an admin who removes the user of a link ends its other places', async () => {
+  test('an admin who removes the user of a link ends its other link keys', async () => {
     const { friends, trip, bob, atBob, dan, atDan } = await ranked();
     await trip.setRole(dan.id, 'admin');
     const link = await atBob.invite({ ...ANY, people: 3 });
@@ -480,7 +480,7 @@ describe('under group protocol v3', () => {
     expect([cat.groups, names(trip)]).toEqual([[], ['Ann', 'Bob', 'Dan']]);
   });
 
-  test('two people who use one place at members who are apart are both out, and the key rotates', async () => {
+  test('two people who use one link key at members who are apart are both out, and the key rotates', async () => {
     const { friends, ann, trip, bob, dan } = await ranked();
     const link = await trip.invite(ANY);
     await Promise.all([ann.close(), dan.close()]);

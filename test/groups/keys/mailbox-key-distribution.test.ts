@@ -42,7 +42,7 @@ function annsMail(statementBytes: number, saved: ReadonlyMap<string, unknown> = 
   return { mail, seen };
 }
 
-test('a statement that fits no letter is reported, and the largest one that fits leaves', () => {
+test('a statement that fits no sealed box is reported, and the largest one that fits leaves', () => {
   const outcomes = [4_007, 4_008].map((bytes) => {
     const { mail, seen } = annsMail(bytes);
     mail.writeSecrets();
@@ -55,7 +55,7 @@ test('a statement that fits no letter is reported, and the largest one that fits
   ]);
 });
 
-test('a letter that a keeper refuses still waits, and is posted again after ever longer pauses', () => {
+test('a sealed box that a keeper refuses still waits, and is posted again after ever longer pauses', () => {
   const { mail, seen } = annsMail(200);
   mail.writeSecrets();
   for (; seen.nowMs < 60_000; seen.nowMs += 1_000) {
@@ -76,7 +76,7 @@ test('a writer who lacks a secret gets it once, and one who has them all gets no
   expect(posts).toEqual([0, 1, 1]);
 });
 
-test('sealed letters that release 9ff840f saved still leave', () => {
+test('sealed boxes that release 9ff840f saved still leave', () => {
   const bytes = Uint8Array.of(1, 2, 3);
   const { mail, seen } = annsMail(200, new Map([['keeper-mail', [{ atMs: 0, letters: [[BOB, bytes]], at: [] }]]]));
   mail.flush(AT_CAT);

@@ -14,7 +14,7 @@ function apart(...names: readonly string[]): { circle: LaterCircle; cat: Cat; me
   return { circle, cat: new Cat(), members: circle.members };
 }
 
-test('after a removal, a letter brings the new secret to members who were away, and not to the removed one', () => {
+test('after a removal, a sealed box brings the new secret to members who were away, and not to the removed one', () => {
   const { cat, members } = apart('Ann', 'Bob', 'Dan');
   const [ann, bob, dan] = members as [Member, Member, Member];
   cat.visit(ann, (core) => core.append({ data: 'all' }));
@@ -35,7 +35,7 @@ test('after a removal, a letter brings the new secret to members who were away, 
   expect(bob.people.filter(({ isIn }) => isIn).map(({ name }) => name)).toEqual(['Ann', 'Bob']);
 });
 
-test('a letter with a secret also brings the removal behind it, and no letter goes to the removed one', () => {
+test('a sealed box with a secret also brings the removal behind it, and no sealed box goes to the removed one', () => {
   const { cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
   cat.visit(ann, (core) => core.remove([mal.identity.id]));
@@ -61,7 +61,7 @@ test('a member who restarts right after getting a new secret still reads the sto
   expect(bob.saved.has('keeper-retired')).toBe(false);
 });
 
-test('a letter that nobody of the group wrote changes nothing', () => {
+test('a sealed box that nobody of the group wrote changes nothing', () => {
   const circle = new LaterCircle('Ann', 'Bob');
   circle.pass(20_000);
   const [ann] = circle.members as [Member];
@@ -71,7 +71,7 @@ test('a letter that nobody of the group wrote changes nothing', () => {
   expect(ann.saved).toEqual(before);
 });
 
-test('the letter is enough, although the removed one had let in many, and its reader does not know who removed', () => {
+test('the sealed box is enough, although the removed one had let in many, and its reader does not know who removed', () => {
   const { circle, cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
   ann.connect();
@@ -88,7 +88,7 @@ test('the letter is enough, although the removed one had let in many, and its re
   expect([bob.texts, mal.texts]).toEqual([['without Mal'], ['still here']]);
 });
 
-test('a removed member cannot undo the removal at the keeper, whatever stands on the shelf that it knows', () => {
+test('a removed member cannot undo the removal at the keeper, whatever stands in the store that it knows', () => {
   const { cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
   cat.visit(ann, (core) => core.append({ data: 'one' }));
@@ -165,13 +165,13 @@ function withBackup() {
   return { circle, cat, ann, bob, backup };
 }
 
-test('a device from a backup asks by letter for the secrets that came later, and a member who comes by answers', () => {
+test('a device from a backup asks by sealed box for the secrets that came later, and a member who comes by answers', () => {
   const { circle, cat, ann, bob, backup } = withBackup();
   const next = new Member(circle, 'Ann', ann.creator, ann.identity.id);
-  const roll = backup.get('roll') as readonly Uint8Array[];
+  const statements = backup.get('roll') as readonly Uint8Array[];
   next.saved = new Map(backup).set(
     'roll',
-    admitOffline(roll, ann.credentials, ann.identity, next.identity, 'Ann', NOW),
+    admitOffline(statements, ann.credentials, ann.identity, next.identity, 'Ann', NOW),
   );
   for (const key of ['letters', 'next', 'passing']) next.saved.delete(key);
   cat.visit(next, (core) => core.tick());
@@ -205,7 +205,7 @@ test('whoever leaves says so at the keeper, since nobody else may be online', ()
   }
 });
 
-test('a member whose letter was lost finds the shelf closed, asks, and gets the secret', () => {
+test('a member whose sealed box was lost finds the store closed, asks, and gets the secret', () => {
   const { circle, cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
   for (const member of members) cat.visit(member, (core) => core.append({ data: 'hello' }));
@@ -222,7 +222,7 @@ test('a member whose letter was lost finds the shelf closed, asks, and gets the 
   expect([bob, mal].map(({ texts }) => texts.includes('without Mal'))).toEqual([true, false]);
 });
 
-test('statements that fill more than one letter arrive in several, and their reader does not answer them', () => {
+test('statements that fill more than one sealed box arrive in several, and their reader does not answer them', () => {
   const { circle, cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
   cat.visit(bob, (core) => core.append({ data: 'hello' }));

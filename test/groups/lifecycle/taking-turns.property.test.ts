@@ -135,15 +135,15 @@ test.each([
   ['the first rules, and then new ones', 1, true],
 ])('with %s', (_rules, rules, moves) => {
   for (let run = 0; run < RUNS; run += 1) {
-    const dice = seededRandom(SEED * 10_000 + run);
-    const pick = <T>(list: readonly T[]): T => list[dice.below(list.length)]!;
+    const random = seededRandom(SEED * 10_000 + run);
+    const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
     const people = ALL.map((id) => new Person(id, rules));
     const live = (steps: number): void => {
       for (let i = 0; i < steps; i += 1) {
         const [one, other] = [pick(people), pick(people)];
-        const kind = dice.below(10);
+        const kind = random.below(10);
         if (one === other) continue;
-        if (kind < 4) one.letIn(other, dice.below(3) === 0);
+        if (kind < 4) one.letIn(other, random.below(3) === 0);
         else if (kind < 6) one.remove(other.id);
         else
           for (const [to, from] of [
@@ -154,12 +154,12 @@ test.each([
       }
     };
     people[0]!.introduce();
-    people[0]!.letIn(people[1]!, dice.below(2) === 0);
-    live(4 + dice.below(12));
+    people[0]!.letIn(people[1]!, random.below(2) === 0);
+    live(4 + random.below(12));
     if (moves) {
       // Some have not heard the latest.
       for (const person of people) person.move();
-      live(dice.below(8));
+      live(random.below(8));
     }
     const early = people.map(({ id, all }) => {
       const person = new Person(id, moves ? 2 : rules);
@@ -175,9 +175,9 @@ test.each([
       const thief = early[ALL.indexOf(removed.id)]!;
       for (let i = 0; i < 6; i += 1) {
         const whom = pick(people);
-        const at = moves && dice.below(2) === 0 ? thief.before : thief.members;
-        const kind = dice.below(3);
-        if (kind === 0) thief.repeat(at, dice.below(9));
+        const at = moves && random.below(2) === 0 ? thief.before : thief.members;
+        const kind = random.below(3);
+        if (kind === 0) thief.repeat(at, random.below(9));
         else if (kind === 1) thief.remove(whom.id, at);
         else thief.letIn(new Person(whom.id, rules), false, at);
       }

@@ -121,7 +121,7 @@ test('a name in full also reaches members whose neighbours all have the first ve
   expect(signs).toEqual([short, short]);
 });
 
-test('a neighbour that had nothing to ask for tells its version with its next sign of life', () => {
+test('a neighbour that had nothing to ask for tells its version with its next heartbeat', () => {
   const circle = new Circle('Ann', 'Bob', 'Cat');
   const [ann, bob, cat] = circle.members as [Member, Member, Member];
   circle.pass(10_000);
@@ -143,7 +143,7 @@ test('a statement that counts for nothing is asked for once', () => {
   expect(circle.traffic).toBe(0);
 });
 
-test('signs of life that are full of new statements are read every five seconds', () => {
+test('heartbeats that are full of new statements are read every five seconds', () => {
   const [ann, mal] = new Circle('Ann', 'Mal').members as [Member, Member];
   const before = stored(ann).length;
   for (let i = 0; i < 100; i += 1) {

@@ -303,7 +303,7 @@ test('leaving everywhere with now: false refuses while others may have more of a
   expect([laptop.node.groups, laptop.people]).toEqual([['trip'], ['Ann: 1', 'Bob: 2']]);
 });
 
-test('a goodbye outlasts the shelf at a keeper that nobody visits', async () => {
+test('a goodbye outlasts the store at a keeper that nobody visits', async () => {
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
   const keeper = await world.device('Keeper', { keep: true });

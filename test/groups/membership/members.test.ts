@@ -170,7 +170,7 @@ describe('friends', () => {
     expect(group.removalsLeft(ANN)).toBe(64);
   });
 
-  test('a stranger lets nobody in, and a member cannot speak from a place of somebody else', () => {
+  test('a stranger lets nobody in, and a member cannot sign under the grant of somebody else', () => {
     const group = groupOf(ANN);
     group.letIn(ANN, BOB);
     const add = { type: 'add', device: EVE, isOwn: false, name: 'Eve', count: 9 } as const;
@@ -399,37 +399,37 @@ test('any order of statements, in any portions, gives the same members, also for
   const all = [LAPTOP, PHONE, TABLET, BOB, CAT, EVE];
   fc.assert(
     fc.property(fc.nat(), (seed) => {
-      const dice = seededRandom(seed);
-      const pick = <T>(list: readonly T[]): T => list[dice.below(list.length)]!;
-      const start = dice.below(2) === 0 ? devices() : groupOf(LAPTOP);
+      const random = seededRandom(seed);
+      const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
+      const start = random.below(2) === 0 ? devices() : groupOf(LAPTOP);
       const views = new Map(all.map((one) => [one, start.copy()]));
       const history = [...start.statements];
-      for (let i = 2 + dice.below(14); i > 0; i -= 1) {
+      for (let i = 2 + random.below(14); i > 0; i -= 1) {
         const [by, whom, view] = [pick(all), pick(all), views.get(pick(all))!];
         const ids = history.map(({ id }) => id);
-        const some = (): string[] => [...ids, CREATION].filter(() => dice.below(2) === 0);
+        const some = (): string[] => [...ids, CREATION].filter(() => random.below(2) === 0);
         const own = views.get(by)!;
-        const kind = dice.below(10);
+        const kind = random.below(10);
         const statement =
           kind < 4
-            ? own.add(by, whom, dice.below(2) === 0, 'x', dice.below(4) === 0)
+            ? own.add(by, whom, random.below(2) === 0, 'x', random.below(4) === 0)
             : kind < 6
               ? own.agreement(by)
               : kind < 9
-                ? own.removal(by, whom, dice.below(9))
-                : { ...own.removal(by, whom, 1), ends: some(), keeps: some(), count: dice.below(12) };
+                ? own.removal(by, whom, random.below(9))
+                : { ...own.removal(by, whom, 1), ends: some(), keeps: some(), count: random.below(12) };
         history.push(said(by, statement));
         own.merge(history.slice(-1));
         // Some members say things before they have heard the latest.
-        if (dice.below(3) > 0) view.merge(history);
-        if (dice.below(3) > 0) own.merge(history);
+        if (random.below(3) > 0) view.merge(history);
+        if (random.below(3) > 0) own.merge(history);
       }
       const shuffled = history
-        .map((one) => [dice.below(2 ** 31), one] as const)
+        .map((one) => [random.below(2 ** 31), one] as const)
         .sort(([a], [b]) => a - b)
         .map(([, one]) => one);
       const [one, two] = [groupOf(LAPTOP, history), groupOf(LAPTOP)];
-      while (shuffled.length > 0) two.merge(shuffled.splice(0, 1 + dice.below(3)));
+      while (shuffled.length > 0) two.merge(shuffled.splice(0, 1 + random.below(3)));
       for (let i = 0; i < 5; i += 1) {
         two.merge(one.statements);
         one.merge(two.statements);

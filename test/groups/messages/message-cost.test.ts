@@ -21,7 +21,7 @@ const outcomesOf = async (sends: readonly Promise<void>[]): Promise<unknown[]> =
   );
 
 describe('the sends of one turn', () => {
-  test('are one commit, and keep their place before a later call', async () => {
+  test('are one commit, and keep their position before a later call', async () => {
     const world = new Timed();
     const [ann, bob] = await world.group('Ann', 'Bob');
     const commit = jest.spyOn(DurableValues.prototype, 'commit');

@@ -8,7 +8,7 @@ const ann = idOf(1);
 const startOf = (key: string): string => key.split('/')[0]!;
 
 /** The messages of one author, and what is saved of them. */
-class Shelf {
+class Storage {
   readonly saved = new Map<string, unknown>();
   reads = 0;
   /** The reads before the first flush. */
@@ -51,13 +51,13 @@ class Shelf {
 }
 
 test('256 messages of an author become one value, and each can still be read', () => {
-  const shelf = new Shelf(600);
-  expect(shelf.kinds).toEqual({ block: 2, m: 88 });
-  for (const number of [1, 256, 257, 512, 513, 600]) expect(savedMessage(shelf.saved, ann, number)[0]).toBe(number);
+  const storage = new Storage(600);
+  expect(storage.kinds).toEqual({ block: 2, m: 88 });
+  for (const number of [1, 256, 257, 512, 513, 600]) expect(savedMessage(storage.saved, ann, number)[0]).toBe(number);
 });
 
 test('messages that join a block in the event that brings them are never saved alone', () => {
-  expect(new Shelf(600).writes).toBe(2 + 88);
+  expect(new Storage(600).writes).toBe(2 + 88);
 });
 
 test('a difference that does not fit ends with a block, unless that would halve it', () => {
@@ -71,23 +71,23 @@ test('a difference that does not fit ends with a block, unless that would halve 
 });
 
 test('large messages stay alone, and are not read to find that out', () => {
-  const shelf = new Shelf(256, 2_000);
-  expect([shelf.kinds, shelf.joinReads]).toEqual([{ m: 256 }, 0]);
+  const storage = new Storage(256, 2_000);
+  expect([storage.kinds, storage.joinReads]).toEqual([{ m: 256 }, 0]);
 });
 
 test('a block stays until its last message is dropped', () => {
-  const shelf = new Shelf(300);
-  shelf.drop(1, 255, true);
-  expect(shelf.kinds).toEqual({ block: 1, m: 44 });
-  shelf.drop(256, 258, true);
-  expect(shelf.kinds).toEqual({ m: 42 });
+  const storage = new Storage(300);
+  storage.drop(1, 255, true);
+  expect(storage.kinds).toEqual({ block: 1, m: 44 });
+  storage.drop(256, 258, true);
+  expect(storage.kinds).toEqual({ m: 42 });
 });
 
 test('if the newest messages of a block no longer count, the others stay', () => {
-  const shelf = new Shelf(300);
-  shelf.drop(200, 300, false);
-  expect(shelf.kinds).toEqual({ m: 199 });
-  expect(savedMessage(shelf.saved, ann, 199)[0]).toBe(199);
+  const storage = new Storage(300);
+  storage.drop(200, 300, false);
+  expect(storage.kinds).toEqual({ m: 199 });
+  expect(savedMessage(storage.saved, ann, 199)[0]).toBe(199);
 });
 
 test('a group of an earlier version that its user leaves at once is gone', () => {

@@ -9,7 +9,7 @@ const SIGN_MS = 10_000;
 const START_MS = 1_700_000_000_000;
 
 /** Devices that hear each other at once, on one clock. */
-class Room {
+class Cluster {
   nowMs = START_MS;
   readonly devices: Device[] = [];
   signs = 0;
@@ -34,24 +34,24 @@ class Device {
   /** The longest time without a sign, in ms. */
   silentMs = 0;
   #signedMs = Infinity;
-  readonly #room: Room;
+  readonly #cluster: Cluster;
   readonly #kind: string;
   #tickedMs = 0;
 
-  constructor(room: Room, id: PeerId, kind: string) {
-    this.#room = room;
+  constructor(cluster: Cluster, id: PeerId, kind: string) {
+    this.#cluster = cluster;
     this.#kind = kind;
     this.id = id;
     this.presence = new FailureDetector(id);
   }
 
   sees(other: Device): boolean {
-    return this.presence.isOnline(other.id, this.#room.nowMs);
+    return this.presence.isOnline(other.id, this.#cluster.nowMs);
   }
 
   /** The browser fires the timers of a hidden tab once a minute. */
   tick(isWoken = false): void {
-    const { nowMs } = this.#room;
+    const { nowMs } = this.#cluster;
     const isDue = this.#kind !== 'hidden' || isWoken || nowMs >= this.#tickedMs + 60_000;
     if (this.isGone || !isDue) return;
     this.#tickedMs = nowMs;
@@ -59,7 +59,7 @@ class Device {
   }
 
   sign(): void {
-    const { nowMs, devices } = this.#room;
+    const { nowMs, devices } = this.#cluster;
     this.signs += 1;
     this.silentMs = Math.max(this.silentMs, nowMs - this.#signedMs);
     this.#signedMs = nowMs;
@@ -89,15 +89,15 @@ test('of a person with several devices, the one that was heard last says what th
 });
 
 test.each([5, 50, 100])('of %i devices, each hears at most one sign every 2 s, and all stay online', (count) => {
-  const room = new Room(...Array.from({ length: count }, () => 'new' as const));
-  room.pass(600_000);
-  const before = room.devices.reduce((sum, { signs }) => sum + signs, 0);
-  const [first] = room.devices;
+  const cluster = new Cluster(...Array.from({ length: count }, () => 'new' as const));
+  cluster.pass(600_000);
+  const before = cluster.devices.reduce((sum, { signs }) => sum + signs, 0);
+  const [first] = cluster.devices;
   for (let minute = 0; minute < 10; minute += 1) {
-    room.pass(60_000);
-    expect(room.devices.every((device) => device === first || first!.sees(device))).toBe(true);
+    cluster.pass(60_000);
+    expect(cluster.devices.every((device) => device === first || first!.sees(device))).toBe(true);
   }
-  const signs = room.devices.reduce((sum, each) => sum + each.signs, 0) - before;
+  const signs = cluster.devices.reduce((sum, each) => sum + each.signs, 0) - before;
   // A device looks every 5 s, so its sign may come a little early.
   expect(signs).toBeLessThan(Math.min(300, count * 60) * 1.1);
 });
@@ -108,43 +108,43 @@ test.each([
   { beside: 'another hidden one', others: ['hidden'], maxSilentMs: 65_000 },
   { beside: 'many', others: Array.from({ length: 30 }, () => 'new' as const), maxSilentMs: 70_000 },
 ] as const)('a device with slow timers stays online beside $beside', ({ others, maxSilentMs }) => {
-  const room = new Room('hidden', ...others);
-  const [hidden, other] = room.devices as [Device, Device];
-  room.pass(180_000);
+  const cluster = new Cluster('hidden', ...others);
+  const [hidden, other] = cluster.devices as [Device, Device];
+  cluster.pass(180_000);
   for (let second = 0; second < 300; second += 1) {
-    room.pass(1_000);
+    cluster.pass(1_000);
     expect([hidden.sees(other), other.sees(hidden)]).toEqual([true, true]);
   }
   expect(hidden.silentMs).toBeLessThanOrEqual(maxSilentMs);
 });
 
 test.each([5, 30])('of %i devices, one that crashes is offline for all after its next sign was due', (count) => {
-  const room = new Room(...Array.from({ length: count }, () => 'new' as const));
-  room.pass(300_000);
-  const [gone, ...others] = room.devices as [Device, ...Device[]];
+  const cluster = new Cluster(...Array.from({ length: count }, () => 'new' as const));
+  cluster.pass(300_000);
+  const [gone, ...others] = cluster.devices as [Device, ...Device[]];
   gone.isGone = true;
-  room.pass(Math.max(SIGN_MS, 2_000 * count) + 15_000);
+  cluster.pass(Math.max(SIGN_MS, 2_000 * count) + 15_000);
   expect(others.filter((device) => device.sees(gone))).toEqual([]);
   expect(others.every((device) => device === others[0] || others[0]!.sees(device))).toBe(true);
 });
 
 test('a device whose link ended is asked at once, and stays online if it answers', () => {
-  const room = new Room(...Array.from({ length: 30 }, () => 'new' as const));
-  room.pass(300_000);
-  const [first, there, gone] = room.devices as [Device, Device, Device];
+  const cluster = new Cluster(...Array.from({ length: 30 }, () => 'new' as const));
+  cluster.pass(300_000);
+  const [first, there, gone] = cluster.devices as [Device, Device, Device];
   gone.isGone = true;
-  for (const { id } of [there, gone]) first.presence.lost(id, room.nowMs);
-  room.pass(15_000);
+  for (const { id } of [there, gone]) first.presence.lost(id, cluster.nowMs);
+  cluster.pass(15_000);
   expect([first.sees(there), first.sees(gone)]).toEqual([true, false]);
 });
 
 test('with one member of the first version, all give signs as often as it expects, and else they do again', () => {
-  const room = new Room('old', ...Array.from({ length: 30 }, () => 'new' as const));
-  room.pass(120_000);
-  const [old, first] = room.devices as [Device, Device];
+  const cluster = new Cluster('old', ...Array.from({ length: 30 }, () => 'new' as const));
+  cluster.pass(120_000);
+  const [old, first] = cluster.devices as [Device, Device];
   expect(first.silentMs).toBeLessThanOrEqual(SIGN_MS + TICK_MS);
   old.isGone = true;
-  room.pass(300_000);
+  cluster.pass(300_000);
   expect(first.silentMs).toBeGreaterThan(50_000);
 });
 
@@ -160,7 +160,7 @@ test('after its clock was set back, a device still gives signs, and sees who has
 
 test('whoever is cut off sees within 5 s that nobody is here', async () => {
   let link = '';
-  await using town = await simulateApp<Group>({
+  await using simulation = await simulateApp<Group>({
     people: 3,
     run: async (node, person) => {
       const group = person === 0 ? await node.group('trip') : await node.accept(link);
@@ -168,16 +168,16 @@ test('whoever is cut off sees within 5 s that nobody is here', async () => {
       return group;
     },
   });
-  const online = (): readonly string[] => town.apps[0]!.people.flatMap((one) => (one.online ? one.name : []));
+  const online = (): readonly string[] => simulation.apps[0]!.people.flatMap((one) => (one.online ? one.name : []));
   expect(online()).toHaveLength(3);
   // Whenever it happens between two looks.
   for (const ms of [1_000, 2_700]) {
-    await town.pass(ms);
-    town.away([0]);
-    await town.pass(5_000);
+    await simulation.pass(ms);
+    simulation.away([0]);
+    await simulation.pass(5_000);
     expect(online()).toEqual(['Person 0']);
-    town.back();
-    await town.pass(30_000);
+    simulation.back();
+    await simulation.pass(30_000);
   }
 });
 

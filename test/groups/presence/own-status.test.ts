@@ -17,9 +17,9 @@ function threeInAGroup(): Promise<Simulation<Group>> {
 }
 
 /** How each member sees the first one after a minute of heartbeats. */
-async function firstAfterAMinute(town: Simulation<Group>): Promise<unknown> {
-  await town.pass(60_000);
-  const seen = town.apps.map(({ people }) => people.find(({ name }) => name === 'Person 0')!);
+async function firstAfterAMinute(simulation: Simulation<Group>): Promise<unknown> {
+  await simulation.pass(60_000);
+  const seen = simulation.apps.map(({ people }) => people.find(({ name }) => name === 'Person 0')!);
   return seen.map(({ online, status }) => online && status);
 }
 
@@ -27,34 +27,34 @@ test.each([
   ['HEARSAY_TOO_LARGE', 'x'.repeat(70_000)],
   ['HEARSAY_BAD_DATA', new Date(0)],
 ])('after a status is refused with %s, its author stays online with the one before', async (code, refused) => {
-  await using town = await threeInAGroup();
-  const { show } = town.apps[0]!;
+  await using simulation = await threeInAGroup();
+  const { show } = simulation.apps[0]!;
   // The second one waits for the end of a pause, and must not go down with the third.
   const shown = Promise.all([show('reading'), show('typing')]);
   await expect(show(refused)).rejects.toMatchObject({ code });
-  await town.until(shown);
-  expect(await firstAfterAMinute(town)).toEqual(['typing', 'typing', 'typing']);
+  await simulation.until(shown);
+  expect(await firstAfterAMinute(simulation)).toEqual(['typing', 'typing', 'typing']);
 });
 
 test('the largest status that is accepted keeps its author online', async () => {
-  await using town = await threeInAGroup();
+  await using simulation = await threeInAGroup();
   const largest = 'x'.repeat(63 * 1024 - 3);
-  await expect(town.apps[0]!.show(`${largest}x`)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
-  await town.until(town.apps[0]!.show(largest));
-  expect(await firstAfterAMinute(town)).toEqual([largest, largest, largest]);
+  await expect(simulation.apps[0]!.show(`${largest}x`)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
+  await simulation.until(simulation.apps[0]!.show(largest));
+  expect(await firstAfterAMinute(simulation)).toEqual([largest, largest, largest]);
 });
 
 test('a caller may reuse the object of its status', async () => {
-  await using town = await threeInAGroup();
+  await using simulation = await threeInAGroup();
   const cursor = { x: 1 };
-  await town.until(town.apps[0]!.show(cursor));
+  await simulation.until(simulation.apps[0]!.show(cursor));
   cursor.x = 2;
-  expect(await firstAfterAMinute(town)).toEqual([{ x: 1 }, { x: 1 }, { x: 1 }]);
+  expect(await firstAfterAMinute(simulation)).toEqual([{ x: 1 }, { x: 1 }, { x: 1 }]);
 });
 
 test('a status that still waits when the group closes is no error', async () => {
-  await using town = await threeInAGroup();
-  const { show, close } = town.apps[0]!;
-  await town.until(show('reading'));
-  await expect(town.until(Promise.all([show('typing'), close()]))).resolves.toEqual([undefined, undefined]);
+  await using simulation = await threeInAGroup();
+  const { show, close } = simulation.apps[0]!;
+  await simulation.until(show('reading'));
+  await expect(simulation.until(Promise.all([show('typing'), close()]))).resolves.toEqual([undefined, undefined]);
 });

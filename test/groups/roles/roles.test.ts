@@ -116,7 +116,7 @@ test('a member who loses the right to invite gets no link, and earlier links let
   expect([ann.people, cat.node.groups]).toEqual([['Ann: 1', 'Bob: 2'], []]);
 });
 
-test('links have no places left while their maker may not invite, except those for own devices', async () => {
+test('links have no uses left while their maker may not invite, except those for own devices', async () => {
   const world = new Timed();
   const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
   const links: string[] = [];
@@ -187,7 +187,7 @@ test.each<[string, (ann: Device) => Promise<void>]>([
   expect([ann.node.groups, rolesAt(cat)]).toEqual([[], 'Bob: member, Cat: member']);
 });
 
-test.each(['a later farewell', 'a keeper', 'a keeper whose shelf has expired'])(
+test.each(['a later farewell', 'a keeper', 'a keeper whose store has expired'])(
   'the handover of an owner who leaves alone arrives with her goodbye, by %s',
   async (way) => {
     const world = new Timed();

@@ -12,7 +12,7 @@ import type { Member } from './circle.ts';
 export const CAT = 'c'.repeat(64) as PeerId;
 
 export class Cat {
-  readonly #shelves = new HonestKeeper(new KeeperNetwork({ hashOf: hashOfItem } as KeeperCodec), CAT);
+  readonly #stores = new HonestKeeper(new KeeperNetwork({ hashOf: hashOfItem } as KeeperCodec), CAT);
   readonly letters: { readonly to: PeerId; readonly bytes: Uint8Array }[] = [];
   /** Members who are no friends of hers. */
   readonly strangers = new Set<Member>();
@@ -46,26 +46,26 @@ export class Cat {
     const isFriend = !this.strangers.has(member);
     if (wish.type === 'follow') {
       if (isFriend) member.act((core) => core.keepers.introduced(CAT, ['ws://cat.example']));
-      said((keeping) => keeping.linked(wish.shelf));
-      said((keeping) => keeping.receivedState(wish.shelf, this.#shelves.state(wish.shelf), nowMs));
-    } else if (wish.type === 'close') this.#shelves.close(wish.shelf);
+      said((keeping) => keeping.linked(wish.storeId));
+      said((keeping) => keeping.receivedState(wish.storeId, this.#stores.state(wish.storeId), nowMs));
+    } else if (wish.type === 'close') this.#stores.close(wish.storeId);
     else if (wish.type === 'post') {
       const isAllowed = isFriend || this.#begun.has(wish.post.shelf);
       if (isAllowed && wish.post.bytes.length <= MAX_MAILBOX_ITEM_BYTES) this.letters.push(wish.post);
     } else if (wish.type === 'ask')
       said((keeping) =>
-        keeping.summarized(wish.shelf, wish.chain, this.#shelves.summary(wish.shelf, wish.chain), nowMs),
+        keeping.summarized(wish.storeId, wish.chain, this.#stores.summary(wish.storeId, wish.chain), nowMs),
       );
     else if (wish.type === 'read') {
-      const [items, last] = this.#shelves.items(wish.shelf, wish.chain, wish.after);
+      const [items, last] = this.#stores.items(wish.storeId, wish.chain, wish.after);
       said((keeping) => {
-        for (const item of items) keeping.item(wish.shelf, wish.chain, item, nowMs);
-        keeping.ended(wish.shelf, wish.chain, last, nowMs);
+        for (const item of items) keeping.item(wish.storeId, wish.chain, item, nowMs);
+        keeping.ended(wish.storeId, wish.chain, last, nowMs);
       });
     } else if (wish.type === 'put') {
       if (isFriend) this.#begun.add(wish.put.shelf);
       const isAllowed = this.#begun.has(wish.put.shelf);
-      const refused = this.isFull ? 'full' : isAllowed ? this.#shelves.put(member.identity.id, wish.put) : 'forbidden';
+      const refused = this.isFull ? 'full' : isAllowed ? this.#stores.put(member.identity.id, wish.put) : 'forbidden';
       said((keeping) => keeping.answered(wish.put.shelf, wish.put.chain, refused, nowMs));
     }
   }

@@ -55,20 +55,20 @@ export class LyingKeeper implements KeeperEndpoint {
     this.#honest.restart();
   }
 
-  close(shelf: string): void {
-    this.#honest.close(shelf);
+  close(storeId: string): void {
+    this.#honest.close(storeId);
   }
 
-  state(shelf: string): KeeperStoreState {
-    return this.#honest.state(shelf);
+  state(storeId: string): KeeperStoreState {
+    return this.#honest.state(storeId);
   }
 
-  summary(shelf: string, chain: string): Uint8Array {
-    return this.#twistedBytes(this.#honest.summary(shelf, chain))[0] ?? new Uint8Array(0);
+  summary(storeId: string, chain: string): Uint8Array {
+    return this.#twistedBytes(this.#honest.summary(storeId, chain))[0] ?? new Uint8Array(0);
   }
 
-  items(shelf: string, chain: string, after: number): readonly [readonly Uint8Array[], number] {
-    const [items, last] = this.#honest.items(shelf, chain, after);
+  items(storeId: string, chain: string, after: number): readonly [readonly Uint8Array[], number] {
+    const [items, last] = this.#honest.items(storeId, chain, after);
     const isShort = this.isLying && this.#random.below(8) === 0;
     return [items.flatMap((item) => this.#twistedBytes(item)), isShort ? this.#random.below(last + 2) : last];
   }

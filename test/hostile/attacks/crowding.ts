@@ -160,11 +160,11 @@ async function hidden(start: Start): Promise<string> {
   const node = await start('hidden', {}, { isHidden: true });
   await node.redeem(await friend.invite());
   await friend.meet(await node.id());
-  return doorIn(await node.invite());
+  return relayAddressIn(await node.invite());
 }
 
 /** The first address in an invite. */
-function doorIn(link: string): string {
+function relayAddressIn(link: string): string {
   const invite = Buffer.from(new URL(link).searchParams.get('i') ?? '', 'base64url').subarray(64);
   return (decode(invite) as { readonly addresses: readonly [string] }).addresses[0];
 }

@@ -143,10 +143,10 @@ test('a bridge that waits for another one holds a thousand messages, and tells o
 
 test('bytes that gossipsub refused cross when they are sent again', async () => {
   const topic = await (await new TestNetwork().node('ann')).join({ name: 'news', repeat: true });
-  const [zoe, door] = (await speakers(2)) as [Speaker, Speaker];
-  const { topicValidators } = door.services.pubsub;
+  const [zoe, gateway] = (await speakers(2)) as [Speaker, Speaker];
+  const { topicValidators } = gateway.services.pubsub;
   topicValidators.set('news', () => TopicValidatorResult.Ignore);
-  const dropped = next(bridgeGossipsub(topic, door).events$);
+  const dropped = next(bridgeGossipsub(topic, gateway).events$);
   const zoeHears = ear(messagesOf(zoe));
   void topic.gossip(bytes('alarm'));
   expect(await dropped).toMatchObject({ type: 'Dropped', reason: 'failed' });
@@ -157,13 +157,13 @@ test('bytes that gossipsub refused cross when they are sent again', async () => 
 
 test('the subscription to gossipsub survives a restart of libp2p, and ends with the last bridge', async () => {
   const [topic] = (await friends(1)) as [Topic];
-  const door = await startLibp2p<{ pubsub: GossipSub }>(undefined, { pubsub: gossipsub() });
-  const [first, second] = [bridgeGossipsub(topic, door), bridgeGossipsub(topic, door)];
-  const topics = (): string[] => door.services.pubsub.getTopics();
+  const gateway = await startLibp2p<{ pubsub: GossipSub }>(undefined, { pubsub: gossipsub() });
+  const [first, second] = [bridgeGossipsub(topic, gateway), bridgeGossipsub(topic, gateway)];
+  const topics = (): string[] => gateway.services.pubsub.getTopics();
   await first.close();
   expect(topics()).toEqual(['news']);
-  await door.stop();
-  await door.start();
+  await gateway.stop();
+  await gateway.start();
   expect(topics()).toEqual(['news']);
   await second.close();
   expect(topics()).toEqual([]);

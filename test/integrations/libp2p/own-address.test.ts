@@ -13,7 +13,7 @@ test.each<[places: string[], best: string]>([
   [[], ''],
   // Longer than an address may be.
   [[`/ip4/203.0.113.7/udp/1/webrtc-direct/certhash/${'u'.repeat(500)}`, HERE], HERE],
-])('a libp2p node at %j is announced at "%s"', (places, best) => {
-  const libp2p = { peerId: 'Ann', getMultiaddrs: () => places.map((place) => `${place}/p2p/Ann`) };
+])('a libp2p node at %j is announced at "%s"', (addresses, best) => {
+  const libp2p = { peerId: 'Ann', getMultiaddrs: () => addresses.map((place) => `${place}/p2p/Ann`) };
   expect(ownAddress(libp2p as unknown as Libp2pNode)).toBe(`libp2p://Ann${best}`);
 });

@@ -78,7 +78,7 @@ describe('documents', () => {
     await until(cat, () => cat.notes.toString() === bob.notes.toString());
   });
 
-  test('a document takes no more room on disk with each start', async () => {
+  test('a document takes no more space on disk with each start', async () => {
     const homes = new Homes();
     let ann = await homes.open(await homes.friends.node('Ann'));
     ann.notes.insert(0, 'tea');

@@ -99,7 +99,7 @@ describe('rules', () => {
         return bench.step({ type: 'TimerFired', timer: 'requests' });
       },
     ],
-  ])('after %s the next candidate is asked for the place (test/rules.md#h4)', (_, fail) => {
+  ])('after %s the next candidate is asked for the slot (test/rules.md#h4)', (_, fail) => {
     const bench = new Bench({ activeViewSize: 2, maxAnchors: 1 }).befriend(99);
     // Ann is asked when the neighbour goes. Meanwhile we learn about Bob.
     bench.know(ANN);
@@ -421,7 +421,7 @@ describe('rules', () => {
 });
 
 describe('the paper', () => {
-  test('a Join gets a place in a full view, and sends out a ForwardJoin of 6 hops for each other neighbour', () => {
+  test('a Join gets a slot in a full view, and sends out a ForwardJoin of 6 hops for each other neighbour', () => {
     const bench = new Bench().befriend(ANN, BOB, CAT, DAN, EVE).know(...MANY);
     const effects = bench.hear(FAY, join(FAY));
     expect(bench.core.activeView).toContain(peerOf(FAY));
@@ -646,7 +646,7 @@ describe('beyond the paper', () => {
   });
 
   // test/rules.md#leaves
-  test('leaves have their own places, get no walks and never enter the passive view', () => {
+  test('leaves have their own slots, get no walks and never enter the passive view', () => {
     const bench = new Bench({ maxLeaves: 2 }).befriend(ANN, BOB);
     expect(brief(bench.hear(20, join(20, { leaf: true })))).toEqual(['NeighborUp', 'Send JoinReply']);
     bench.hear(21, neighbor(21, { leaf: true }));
@@ -710,7 +710,7 @@ describe('beyond the paper', () => {
     expect(sent(bench.hear(EVE, join(EVE)), 'ForwardJoin').map(({ to }) => to)).toEqual(Array(4).fill(peerOf(ANN)));
   });
 
-  test('a yes that comes after the place was filled is declined, and displaces no neighbour', () => {
+  test('a yes that comes after the slot was filled is declined, and displaces no neighbour', () => {
     const bench = new Bench().befriend(ANN, 99).know(20);
     const [asked] = sent(bench.hear(ANN, disconnect(ANN)), 'Neighbor');
     bench.befriend(BOB, CAT, DAN, EVE);
@@ -755,7 +755,7 @@ describe('beyond the paper', () => {
 });
 
 describe('a neighbour that is of no use', () => {
-  test('it gives its place to another member, and gets none for five minutes', () => {
+  test('it gives its slot to another member, and gets none for five minutes', () => {
     const bench = new Bench().befriend(ANN, BOB, CAT, DAN, EVE).know(FAY);
     const effects = bench.step({ type: 'Dismissed', peer: peerOf(ANN) });
     expect(brief(effects)).toContain('NeighborDown dismissed');
@@ -770,7 +770,7 @@ describe('a neighbour that is of no use', () => {
     expect(asks()).toBe(true);
   });
 
-  test('one that passes nothing on gives away its place only if others need it', () => {
+  test('one that passes nothing on gives away its slot only if others need it', () => {
     const peers = [CAT, BOB].map((name) => peerOf(name));
     const bench = new Bench().befriend(ANN, BOB, CAT, DAN).know(FAY);
     expect(bench.step({ type: 'SilenceNoticed', peers })).toEqual([]);

@@ -172,7 +172,7 @@ describe('floods', () => {
     expect(only(step(told(2, { disguise: disguise(BOB) }), 60_000), 'Meet')).toHaveLength(1);
   });
 
-  test('a host that makes people up takes no place of others', () => {
+  test('a host that makes people up takes no slot of others', () => {
     const { step } = neighbourhood();
     step({ type: 'LookChanged', isLooking: true });
     step(told(1, { name: 'Ann' }, '192.168.1.1'));

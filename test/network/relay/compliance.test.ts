@@ -17,12 +17,12 @@ import { wsTransport } from '../../../src/transport/ws/ws.ts';
 /** The suite sends tens of megabytes at once, which is above the budget of a friend. */
 const limits = nodeLimits({ maxCarriedBytesPerSecond: 1e12, maxCarriedBurstBytes: 1e12 });
 
-async function atADoor(ofCarrier: Transport, ours: Transport, address: string): Promise<TransportUnderTest> {
-  const carrier = new RelayServer('pals', systemClock, limits);
-  const listening = await ofCarrier.listen(
+async function behindARelay(ofRelay: Transport, ours: Transport, address: string): Promise<TransportUnderTest> {
+  const relay = new RelayServer('pals', systemClock, limits);
+  const listening = await ofRelay.listen(
     address,
     (connection) => connection.terminate(),
-    (visitor) => carrier.visited(visitor),
+    (visitor) => relay.visited(visitor),
   );
   let friends = 0;
   return {
@@ -30,26 +30,26 @@ async function atADoor(ofCarrier: Transport, ours: Transport, address: string): 
     listenAddress: () => {
       const secret = primitives().randomBytes(16);
       friends += 1;
-      carrier.reserve(`${friends}`.repeat(64) as PeerId, reservationIdOf(secret), true);
+      relay.reserve(`${friends}`.repeat(64) as PeerId, reservationIdOf(secret), true);
       return relayListenAddress(listening.address, secret);
     },
     dispose: async () => {
-      carrier.close();
+      relay.close();
       await listening.close();
     },
   };
 }
 
 describe.each([
-  ['ws', () => atADoor(wsTransport(), wsTransport(), 'ws://127.0.0.1:0')],
-  ['rtc', () => atADoor(rtcTransport(), rtcTransport(), 'rtc://127.0.0.1:0')],
+  ['ws', () => behindARelay(wsTransport(), wsTransport(), 'ws://127.0.0.1:0')],
+  ['rtc', () => behindARelay(rtcTransport(), rtcTransport(), 'rtc://127.0.0.1:0')],
   [
     'memory',
     () => {
       const network = new MemoryNetwork();
-      return atADoor(network.transport('ann'), network.transport('bob'), 'memory://ann');
+      return behindARelay(network.transport('ann'), network.transport('bob'), 'memory://ann');
     },
   ],
-])('a door over %s', (_name, make) => {
+])('a relay over %s', (_name, make) => {
   test.each(transportCompliance)('$name', async ({ run }) => run(make));
 });

@@ -15,10 +15,10 @@ const KIB = 1024;
 const idOf = (digit: number): PeerId => `${digit}`.repeat(64) as PeerId;
 const secretOf = (digit: number): Uint8Array => new Uint8Array(16).fill(digit);
 
-let carriers: RelayServer[] = [];
+let relays: RelayServer[] = [];
 afterEach(() => {
-  for (const carrier of carriers) carrier.close();
-  carriers = [];
+  for (const relay of relays) relay.close();
+  relays = [];
 });
 
 /** Enough turns for everything that can happen without the clock. */
@@ -29,28 +29,28 @@ async function turns(): Promise<void> {
 class World {
   readonly clock = new ManualClock();
   readonly network = new MemoryNetwork();
-  readonly carrier: RelayServer;
+  readonly relay: RelayServer;
 
   constructor(carry: Carry = 'pals', limits: Partial<NodeLimits> = {}) {
-    this.carrier = new RelayServer(carry, this.clock, nodeLimits(limits));
-    carriers.push(this.carrier);
+    this.relay = new RelayServer(carry, this.clock, nodeLimits(limits));
+    relays.push(this.relay);
     void this.network.transport('ann').listen(
       'memory://ann',
       (connection) => connection.terminate(),
-      (visitor) => this.carrier.visited(visitor),
+      (visitor) => this.relay.visited(visitor),
     );
   }
 
   /** A friend waits at ann's. @returns its door, and the calls it gets */
-  async friend(digit: number): Promise<{ readonly door: Listening; readonly calls: Connection[] }> {
-    expect(this.carrier.reserve(idOf(digit), reservationIdOf(secretOf(digit)), true)).toBeUndefined();
+  async friend(digit: number): Promise<{ readonly reservation: Listening; readonly calls: Connection[] }> {
+    expect(this.relay.reserve(idOf(digit), reservationIdOf(secretOf(digit)), true)).toBeUndefined();
     const calls: Connection[] = [];
-    const door = await withRelayClient(this.network.transport(`friend-${digit}`), this.clock).listen(
+    const reservation = await withRelayClient(this.network.transport(`friend-${digit}`), this.clock).listen(
       relayListenAddress('memory://ann', secretOf(digit)),
       (connection) => calls.push(connection),
     );
     await turns();
-    return { door, calls };
+    return { reservation, calls };
   }
 
   async call({ address }: Listening, from: string): Promise<Connection | 'refused'> {
@@ -75,17 +75,18 @@ function count(connection: Connection): { bytes: number; closed: string | undefi
 
 test('a page is connected before a friend who sleeps answers, and the call ends when nobody does', async () => {
   const world = new World();
-  const { clock, network, carrier } = world;
+  const { clock, network, relay } = world;
   await network.transport('ann').listen(
     'memory://ann-for-pages',
     (connection) => connection.terminate(),
-    (visitor) => carrier.visited({ ...visitor, isPage: true }),
+    (visitor) => relay.visited({ ...visitor, isPage: true }),
   );
-  const { door } = await world.friend(1);
+  const { reservation } = await world.friend(1);
   network.stall('friend-1');
-  const [page, node] = [`memory://ann-for-pages${door.address.slice('memory://ann'.length)}`, door.address].map(
-    (address) => world.call({ address } as Listening, 'cat'),
-  );
+  const [page, node] = [
+    `memory://ann-for-pages${reservation.address.slice('memory://ann'.length)}`,
+    reservation.address,
+  ].map((address) => world.call({ address } as Listening, 'cat'));
   const heard = count((await page) as Connection);
   expect(heard.closed).toBeUndefined();
   for (let i = 0; i < 4; i += 1) {
@@ -101,30 +102,30 @@ describe('whom it carries', () => {
     ['pals', false, 'forbidden'],
     ['anybody', false, undefined],
     [false, true, 'forbidden'],
-  ])('with carry %p, and the peer a pal: %p, the answer is %p', (carry, isPal, answer) => {
-    expect(new World(carry).carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), isPal)).toBe(answer);
+  ])('with relay %p, and the peer a pal: %p, the answer is %p', (carry, isPal, answer) => {
+    expect(new World(carry).relay.reserve(idOf(1), reservationIdOf(secretOf(1)), isPal)).toBe(answer);
   });
 
   test('past maxCarried a pal is refused, until another one is dropped', () => {
-    const { carrier } = new World('pals', { maxCarried: 1 });
-    carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), true);
-    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBe('full');
-    carrier.forget(idOf(1));
-    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBeUndefined();
+    const { relay } = new World('pals', { maxCarried: 1 });
+    relay.reserve(idOf(1), reservationIdOf(secretOf(1)), true);
+    expect(relay.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBe('full');
+    relay.forget(idOf(1));
+    expect(relay.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBeUndefined();
   });
 
-  test('at a full public door a pal takes the place of a stranger, and a stranger that of nobody', () => {
-    const { carrier } = new World('anybody', { maxCarriedStrangers: 1 });
-    carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), false);
-    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), false)).toBe('full');
-    expect(carrier.reserve(idOf(3), reservationIdOf(secretOf(3)), true)).toBeUndefined();
-    expect(carrier.reserve(idOf(4), reservationIdOf(secretOf(4)), true)).toBe('full');
+  test('at a full public relay a pal takes the slot of a stranger, and a stranger that of nobody', () => {
+    const { relay } = new World('anybody', { maxCarriedStrangers: 1 });
+    relay.reserve(idOf(1), reservationIdOf(secretOf(1)), false);
+    expect(relay.reserve(idOf(2), reservationIdOf(secretOf(2)), false)).toBe('full');
+    expect(relay.reserve(idOf(3), reservationIdOf(secretOf(3)), true)).toBeUndefined();
+    expect(relay.reserve(idOf(4), reservationIdOf(secretOf(4)), true)).toBe('full');
   });
 
   test('a peer cannot take the call of another one', () => {
-    const { carrier } = new World();
-    carrier.reserve(idOf(1), reservationIdOf(secretOf(1)), true);
-    expect(carrier.reserve(idOf(2), reservationIdOf(secretOf(1)), true)).toBe('forbidden');
+    const { relay } = new World();
+    relay.reserve(idOf(1), reservationIdOf(secretOf(1)), true);
+    expect(relay.reserve(idOf(2), reservationIdOf(secretOf(1)), true)).toBe('forbidden');
   });
 
   test('without a promise nobody can wait, and nobody can be called', async () => {
@@ -144,8 +145,8 @@ describe('whom it carries', () => {
 describe('callers', () => {
   test('the friend learns a tag of the caller, the same for each of its calls, and not where it is', async () => {
     const world = new World();
-    const { door, calls } = await world.friend(1);
-    for (const from of ['cat', 'cat', 'dan']) expect(await world.call(door, from)).not.toBe('refused');
+    const { reservation, calls } = await world.friend(1);
+    for (const from of ['cat', 'cat', 'dan']) expect(await world.call(reservation, from)).not.toBe('refused');
     const hosts = calls.map(({ remoteHost }) => remoteHost);
     expect(hosts[0]).toMatch(/^caller-[0-9a-f]{16}$/);
     expect(hosts[1]).toBe(hosts[0]);
@@ -153,14 +154,14 @@ describe('callers', () => {
     expect(calls.map(({ carrier }) => carrier)).toEqual(['ann', 'ann', 'ann']);
   });
 
-  test('a caller that takes all places makes room for another one, and gets no more itself', async () => {
+  test('a caller that takes all slots makes room for another one, and gets no more itself', async () => {
     const world = new World('pals', { maxCallsPerCallee: 3 });
-    const { door, calls } = await world.friend(1);
+    const { reservation, calls } = await world.friend(1);
     const flood: (Connection | 'refused')[] = [];
-    for (let i = 0; i < 5; i += 1) flood.push(await world.call(door, 'eve'));
+    for (let i = 0; i < 5; i += 1) flood.push(await world.call(reservation, 'eve'));
     expect(flood.map((one) => one === 'refused')).toEqual([false, false, false, true, true]);
     const ends = flood.slice(0, 3).map((one) => count(one as Connection));
-    expect(await world.call(door, 'cat')).not.toBe('refused');
+    expect(await world.call(reservation, 'cat')).not.toBe('refused');
     await turns();
     expect(ends.map(({ closed }) => closed)).toEqual([undefined, undefined, 'lost']);
     expect(calls).toHaveLength(4);
@@ -168,9 +169,9 @@ describe('callers', () => {
 
   test('callers that hang up and call again make room for one that did not', async () => {
     const world = new World('pals', { maxCallsPerCallee: 2 });
-    const { door } = await world.friend(1);
+    const { reservation } = await world.friend(1);
     const from = async (...names: string[]): Promise<(Connection | 'refused')[]> =>
-      Promise.all(names.map((name) => world.call(door, name)));
+      Promise.all(names.map((name) => world.call(reservation, name)));
     for (const call of await from('eve', 'mal')) (call as Connection).terminate();
     await turns();
     const taken = await from('eve', 'mal');
@@ -182,20 +183,20 @@ describe('callers', () => {
 
   test('callers of a friend who has left are refused at once, until it is back', async () => {
     const world = new World();
-    const { door } = await world.friend(1);
-    await door.close();
+    const { reservation } = await world.friend(1);
+    await reservation.close();
     await turns();
-    expect(await world.call(door, 'cat')).toBe('refused');
+    expect(await world.call(reservation, 'cat')).toBe('refused');
     await world.friend(1);
-    expect(await world.call(door, 'cat')).not.toBe('refused');
+    expect(await world.call(reservation, 'cat')).not.toBe('refused');
   });
 
   test('a friend who does not answer is tried twice, then the caller is refused', async () => {
     const world = new World();
-    const { door } = await world.friend(1);
+    const { reservation } = await world.friend(1);
     world.network.stall('friend-1');
     let result: unknown;
-    void world.call(door, 'cat').then((outcome) => (result = outcome));
+    void world.call(reservation, 'cat').then((outcome) => (result = outcome));
     for (const expected of [undefined, undefined, 'refused']) {
       await turns();
       await turns();
@@ -208,8 +209,8 @@ describe('callers', () => {
 describe('the budget', () => {
   test('the first mebibyte goes at once, then 128 KiB a second, each way', async () => {
     const world = new World();
-    const { door, calls } = await world.friend(1);
-    const caller = (await world.call(door, 'cat')) as Connection;
+    const { reservation, calls } = await world.friend(1);
+    const caller = (await world.call(reservation, 'cat')) as Connection;
     const [callee] = calls as [Connection];
     const [toCaller, toCallee] = [count(caller), count(callee)];
     for (let sent = 0; sent < 4 * KIB; sent += 32)
@@ -235,8 +236,8 @@ describe('the budget', () => {
 
   test('a friend who does not read costs us no more than maxCarriedBufferedBytes and a message', async () => {
     const world = new World('pals', { maxCarriedBurstBytes: 1e9 });
-    const { door } = await world.friend(1);
-    const caller = (await world.call(door, 'cat')) as Connection;
+    const { reservation } = await world.friend(1);
+    const caller = (await world.call(reservation, 'cat')) as Connection;
     count(caller);
     world.network.stall('friend-1');
     for (let sent = 0; sent < 4 * KIB; sent += 32) caller.send(new Uint8Array(32 * KIB));
@@ -248,26 +249,29 @@ describe('the budget', () => {
 });
 
 describe('the end', () => {
-  test('closing, and dropping the friend, end its calls and its door', async () => {
+  test('closing, and dropping the friend, end its calls and its relay reservation', async () => {
     for (const end of ['close', 'forget'] as const) {
       const world = new World();
-      const { door, calls } = await world.friend(1);
-      const heard = count((await world.call(door, 'cat')) as Connection);
-      world.carrier[end](idOf(1));
+      const { reservation, calls } = await world.friend(1);
+      const heard = count((await world.call(reservation, 'cat')) as Connection);
+      world.relay[end](idOf(1));
       await turns();
       expect(heard.closed).toBe('lost');
       expect(calls).toHaveLength(1);
-      await door.lost;
-      expect(await world.call(door, 'cat')).toBe('refused');
-      world.carrier.close();
+      await reservation.lost;
+      expect(await world.call(reservation, 'cat')).toBe('refused');
+      world.relay.close();
       expect(world.clock.timers).toBe(0);
     }
   });
 
   test('a call without a message ends after three minutes, and one that is used every two minutes does not', async () => {
     const world = new World();
-    const { door, calls } = await world.friend(1);
-    const [idle, used] = [(await world.call(door, 'cat')) as Connection, (await world.call(door, 'dan')) as Connection];
+    const { reservation, calls } = await world.friend(1);
+    const [idle, used] = [
+      (await world.call(reservation, 'cat')) as Connection,
+      (await world.call(reservation, 'dan')) as Connection,
+    ];
     const [ofIdle, ofUsed] = [count(idle), count(used)];
     for (const call of calls) count(call);
     for (let round = 0; round < 10; round += 1) {
@@ -279,17 +283,17 @@ describe('the end', () => {
     expect([ofIdle.closed, ofUsed.closed]).toEqual(['lost', undefined]);
   });
 
-  test('a door where nobody waits is given to another pal after a minute', async () => {
+  test('a relay reservation where nobody waits is given to another pal after a minute', async () => {
     const world = new World('pals', { maxCarried: 1 });
-    const { door } = await world.friend(1);
+    const { reservation } = await world.friend(1);
     for (let round = 0; round < 10; round += 1) {
       world.clock.advance(KEEPALIVE_MS);
       await turns();
     }
-    expect(world.carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBe('full');
-    await door.close();
+    expect(world.relay.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBe('full');
+    await reservation.close();
     await turns();
     world.clock.advance(3 * KEEPALIVE_MS);
-    expect(world.carrier.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBeUndefined();
+    expect(world.relay.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBeUndefined();
   });
 });

@@ -111,7 +111,7 @@ test('two nodes that only have a directory meet through a friend who listens, an
   }
 });
 
-test('the door of a node is the same after a restart, so old invites and records stay good', async () => {
+test('the relay address of a node is the same after a restart, so old invites and records stay good', async () => {
   const [ann, dir] = [await start(LISTEN), newDir()];
   const bob = await start({ dir });
   await bob.pals.redeem(await ann.pals.invite());
@@ -121,13 +121,13 @@ test('the door of a node is the same after a restart, so old invites and records
   expect(await addresses(await start({ dir }))).toEqual(before);
 });
 
-test('a friend who is still opening a second address gives doors already', async () => {
+test('a friend who is still opening a second address gives relay reservations already', async () => {
   const dir = newDir();
   const first = await start({ ...LISTEN, dir });
   const [address = ''] = first.addresses;
   const bob = await start({}, { redialFirstMs: 50 });
   await bob.pals.redeem(await first.pals.invite());
-  const door = await addresses(bob);
+  const relayAddress = await addresses(bob);
   await first.close();
   await addresses(bob, 0);
   const memory = new MemoryNetwork().transport('ann');
@@ -137,12 +137,12 @@ test('a friend who is still opening a second address gives doors already', async
     listen: (...args) => new Promise<void>((resolve) => (goOn = resolve)).then(() => memory.listen(...args)),
   };
   const again = start({ dir, listen: [address.replace(/#.*/, ''), 'memory://ann'], transports: [wsTransport(), slow] });
-  expect(await addresses(bob)).toEqual(door);
+  expect(await addresses(bob)).toEqual(relayAddress);
   goOn();
   await again;
 });
 
-test('a node keeps a door at two friends, not at three, and none where it has an address of its own', async () => {
+test('a node keeps a relay reservation at two friends, not at three, and none where it has an address of its own', async () => {
   const friends = [await start(LISTEN), await start(LISTEN), await start(LISTEN)];
   const [bob, dan] = [await start(), await start(LISTEN)];
   for (const each of friends) for (const node of [bob, dan]) await node.pals.redeem(await each.pals.invite());
@@ -156,7 +156,7 @@ test('a node keeps a door at two friends, not at three, and none where it has an
     await next(bob.events$, ({ type }) => type === 'addresses');
 });
 
-test('a public door carries a node that knows it by its address only', async () => {
+test('a public relay serves a node that knows it by its address only', async () => {
   const ann = await start({ ...LISTEN, carry: 'anybody' });
   const [bob, cat] = [await start({ bootstrap: [...ann.addresses] }), await start()];
   await cat.pals.redeem(await bob.pals.invite());
@@ -172,7 +172,7 @@ describe('an invite of a node that nobody can dial', () => {
     });
   });
 
-  test('an invite fails when the only friend refuses to carry links', async () => {
+  test('an invite fails when the only friend refuses to relay', async () => {
     const [ann, bob] = [await start({ ...LISTEN, carry: false }), await start()];
     await bob.pals.redeem(await ann.pals.invite());
     await expect(bob.pals.invite()).rejects.toMatchObject({ code: 'HEARSAY_NO_ADDRESS' });
@@ -201,7 +201,7 @@ describe('a friend who carries', () => {
     expect(heard.sort()).toEqual(['after', 'before', 'meanwhile']);
   });
 
-  test('when the friend stops reading, the link moves to the door of the other friend', async () => {
+  test('when the friend stops reading, the link moves to the relay of the other friend', async () => {
     const [ann, dan] = [await friend(), await friend()];
     const hurried = { heartbeatMs: 500, handshakeTimeoutMs: 1_000, redialFirstMs: 50 };
     const [bob, cat] = [await start({}, hurried), await start({}, hurried)];
@@ -241,7 +241,7 @@ test('a direct connection takes the link from a friend who carries it, and keeps
   const bob = await start({ listen: 'memory://bob', transports: [wsTransport(), network.transport('bob')] });
   const cat = await start({ transports: [wsTransport(), network.transport('cat')] });
   await bob.pals.redeem(await ann.pals.invite());
-  const [direct = '', door = ''] = await addresses(bob, 2);
+  const [direct = '', relayAddress = ''] = await addresses(bob, 2);
   const [atBob, atCat] = [await bob.run('lines', app()), await cat.run('lines', app())];
   const heard = record(atCat);
   const dialled = async (address: string): Promise<void> => {
@@ -250,7 +250,7 @@ test('a direct connection takes the link from a friend who carries it, and keeps
     await found;
     await topic.leave();
   };
-  await dialled(door);
+  await dialled(relayAddress);
   await cat.pals.redeem(await bob.pals.invite()); // Over the link that there is.
   let said = 0;
   const sayAll = async (count: number): Promise<void> => {
@@ -262,7 +262,7 @@ test('a direct connection takes the link from a friend who carries it, and keeps
   await sayAll(20);
   expect(carried()).toBeGreaterThan(before);
   await Promise.all([sayAll(50), dialled(direct)]);
-  await Promise.all([sayAll(50), dialled(door)]);
+  await Promise.all([sayAll(50), dialled(relayAddress)]);
   const moved = passed.length;
   await sayAll(50);
   expect(heard).toEqual(Array.from({ length: said }, (_, i) => `${i}`));

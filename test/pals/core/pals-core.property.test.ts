@@ -4,7 +4,7 @@ import type { PeerId } from '../../../src/base/ids.ts';
 import { PalsCore } from '../../../src/pals/core/pals-core.ts';
 import type { PalRecord, PalsEffect, PalsInput } from '../../../src/pals/core/types.ts';
 import { seededRandom } from '../../../src/base/random.ts';
-import { ANN, BOB, CAT, DAN, DAY, HOUR, life, NOW } from '../friends.ts';
+import { ANN, BOB, CAT, DAN, DAY, HOUR, incarnationNumbered, NOW } from '../friends.ts';
 
 /** A core with its saved records and a clock that may be wrong. */
 class Node {
@@ -42,7 +42,7 @@ class Node {
     return new PalsCore(
       {
         self: this.id,
-        incarnation: life(this.#lives * 2 + (this.id === ANN ? 0 : 1)),
+        incarnation: incarnationNumbered(this.#lives * 2 + (this.id === ANN ? 0 : 1)),
         random: seededRandom(1),
         maxPals: 4,
         maxLinks: 4,
@@ -53,7 +53,7 @@ class Node {
 }
 
 /** A gesture, a hello or an answer on its way. */
-interface Letter {
+interface Packet {
   readonly to: Node;
   readonly input: PalsInput;
 }
@@ -92,7 +92,7 @@ const act: fc.Arbitrary<Act> = fc.oneof(
 class World {
   readonly ann = new Node(ANN);
   readonly bob = new Node(BOB);
-  readonly letters: Letter[] = [];
+  readonly packets: Packet[] = [];
   nowMs = NOW;
 
   act(move: Act): void {
@@ -101,9 +101,9 @@ class World {
       case 'deliver':
       case 'lose':
       case 'double': {
-        const index = move.which % Math.max(1, this.letters.length);
-        const letter = move.type === 'double' ? this.letters[index] : this.letters.splice(index, 1)[0];
-        if (letter !== undefined && move.type !== 'lose') this.give(letter);
+        const index = move.which % Math.max(1, this.packets.length);
+        const packet = move.type === 'double' ? this.packets[index] : this.packets.splice(index, 1)[0];
+        if (packet !== undefined && move.type !== 'lose') this.give(packet);
         return;
       }
       case 'clock':
@@ -118,12 +118,12 @@ class World {
     }
   }
 
-  give({ to, input }: Letter): void {
+  give({ to, input }: Packet): void {
     const effects = to.step(input, this.nowMs);
     const from = this.#other(to);
     if (input.type === 'GestureReceived') {
       const refusal = effects.find((effect) => effect.type === 'Refuse');
-      this.letters.push({
+      this.packets.push({
         to: from,
         input: {
           type: 'GestureAnswered',
@@ -138,16 +138,16 @@ class World {
 
   /** Connects both, and delivers everything in order. */
   connect(): void {
-    this.letters.length = 0;
+    this.packets.length = 0;
     for (const node of [this.ann, this.bob])
       this.#post(node, node.step({ type: 'LinkDown', peer: this.#other(node).id }, this.nowMs));
     for (const node of [this.ann, this.bob])
       this.#post(node, node.step({ type: 'LinkUp', peer: this.#other(node).id }, this.nowMs));
     for (let given = 0; ; given += 1) {
-      const letter = this.letters.shift();
-      if (letter === undefined) return;
+      const packet = this.packets.shift();
+      if (packet === undefined) return;
       if (given > 20) throw new Error('The two never stop talking.');
-      this.give(letter);
+      this.give(packet);
     }
   }
 
@@ -167,9 +167,9 @@ class World {
     const to = this.#other(from);
     for (const effect of effects) {
       if (effect.type === 'SendGesture')
-        this.letters.push({ to, input: { type: 'GestureReceived', from: from.id, gesture: effect.gesture } });
+        this.packets.push({ to, input: { type: 'GestureReceived', from: from.id, gesture: effect.gesture } });
       if (effect.type === 'SendHello')
-        this.letters.push({ to, input: { type: 'HelloReceived', from: from.id, hello: effect.hello } });
+        this.packets.push({ to, input: { type: 'HelloReceived', from: from.id, hello: effect.hello } });
     }
   }
 
@@ -214,7 +214,7 @@ const seq = fc.oneof(
   fc.constant(Number.MAX_SAFE_INTEGER),
 );
 const register = fc.record({ kind: fc.constantFrom('hey' as const, 'bye' as const), seq });
-const incarnation = fc.constantFrom(life(1), life(2), life(3));
+const incarnation = fc.constantFrom(incarnationNumbered(1), incarnationNumbered(2), incarnationNumbered(3));
 const hello = fc.record({ incarnation, mine: fc.option(register), held: fc.option(seq) });
 const lists = fc.array(fc.constantFrom('', 'chess', 'work', 'x'.repeat(65)), { maxLength: 2 });
 const input: fc.Arbitrary<PalsInput> = fc.oneof(

@@ -43,7 +43,7 @@ test('we name them once a minute, and judge a newcomer only by what came after i
   expect(lookAt(silence, 4, 48, { a: 48, d: 0 })).toEqual(['d']);
 });
 
-test('a neighbour that speaks again keeps its place', () => {
+test('a neighbour that speaks again keeps its slot', () => {
   const silence = new FreeRiderDetector<string>();
   lookAt(silence, 0, 0, { a: 0, b: 0 });
   expect(lookAt(silence, 1, 16, { a: 16, b: 0 })).toEqual(['b']);

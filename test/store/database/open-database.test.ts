@@ -20,8 +20,8 @@ import { AGENT, commit, event, numberBytes, replayed } from '../fixtures/events.
 
 const VIEW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const open = (place: StoreLocation, damaged: (error: HearsayError) => void = () => undefined): Promise<Store> =>
-  openStore(place, nodeLimits(), Date.now, { damaged });
+const open = (location: StoreLocation, damaged: (error: HearsayError) => void = () => undefined): Promise<Store> =>
+  openStore(location, nodeLimits(), Date.now, { damaged });
 const put = async (level: AnyLevel, key: Uint8Array, value: Uint8Array): Promise<void> =>
   level.put(key, withChecksum(key, value), VIEW);
 
@@ -147,10 +147,10 @@ describe.each(['classic-level', 'memory-level'] as const)('an unknown or damaged
     return { dir };
   }
 
-  async function entriesOf(place: StoreLocation): Promise<unknown[]> {
-    const level: AnyLevel = 'level' in place ? place.level : new Level(join(dir, 'db'));
+  async function entriesOf(location: StoreLocation): Promise<unknown[]> {
+    const level: AnyLevel = 'level' in location ? location.level : new Level(join(dir, 'db'));
     const entries = await level.iterator(VIEW).all();
-    if ('dir' in place) await level.close();
+    if ('dir' in location) await level.close();
     return entries.map((entry: Uint8Array[]) => entry.map((each) => Buffer.from(each).toString('latin1')));
   }
 
@@ -158,71 +158,71 @@ describe.each(['classic-level', 'memory-level'] as const)('an unknown or damaged
    * Opens it twice, and returns the damage. A database that the caller opened is refused each time. A directory is
    * repaired or set aside, and works again.
    */
-  async function damageOf(place: StoreLocation): Promise<unknown> {
-    if ('level' in place) {
-      await expect(open(place)).rejects.toMatchObject({ code: 'HEARSAY_STORE_DAMAGED' });
-      return ((await open(place).catch((error: unknown) => error)) as HearsayError).value;
+  async function damageOf(location: StoreLocation): Promise<unknown> {
+    if ('level' in location) {
+      await expect(open(location)).rejects.toMatchObject({ code: 'HEARSAY_STORE_DAMAGED' });
+      return ((await open(location).catch((error: unknown) => error)) as HearsayError).value;
     }
     const told: HearsayError[] = [];
-    await (await open(place, (error) => told.push(error))).close();
-    await (await open(place, (error) => told.push(error))).close();
+    await (await open(location, (error) => told.push(error))).close();
+    await (await open(location, (error) => told.push(error))).close();
     expect(told.length).toBe(1);
     return (told[0]?.value as Rescue).found;
   }
 
   test('a database with a newer schema is refused and left as it is', async () => {
-    const place = await prepare([
+    const location = await prepare([
       [SCHEMA_KEY, bytes(String(SCHEMA_VERSION + 41))],
       [bytes('zzz'), bytes('of the future')],
     ]);
-    const before = await entriesOf(place);
-    await expect(open(place)).rejects.toMatchObject({
+    const before = await entriesOf(location);
+    await expect(open(location)).rejects.toMatchObject({
       code: 'HEARSAY_NEWER_SCHEMA',
       value: SCHEMA_VERSION + 41,
       message: expect.stringMatching(/schema 46.* 6 at most/),
     });
-    expect(await entriesOf(place)).toEqual(before);
+    expect(await entriesOf(location)).toEqual(before);
   });
 
   test('the database of another app is refused and left as it is', async () => {
-    const place = await prepare([[bytes('user:1'), bytes('{}')]]);
-    await expect(open(place)).rejects.toMatchObject({
+    const location = await prepare([[bytes('user:1'), bytes('{}')]]);
+    await expect(open(location)).rejects.toMatchObject({
       code: 'HEARSAY_BAD_CONFIG',
       field: 'store',
       rule: 'to be empty or a database of hearsay',
     });
-    expect(await entriesOf(place)).toEqual([['user:1', '{}']]);
+    expect(await entriesOf(location)).toEqual([['user:1', '{}']]);
   });
 
   test.each(['', '0', '-1', '1.5', 'one', '1'.repeat(20)])(
     'a database with the schema version %p is damaged',
     async (version) => {
-      const place = await prepare([[SCHEMA_KEY, bytes(version)]]);
-      expect(await damageOf(place)).toBe('the schema version is not a number');
+      const location = await prepare([[SCHEMA_KEY, bytes(version)]]);
+      expect(await damageOf(location)).toBe('the schema version is not a number');
     },
   );
 
   test('a database without an incarnation is damaged', async () => {
-    const place = await prepare([[SCHEMA_KEY, bytes(String(SCHEMA_VERSION))]]);
-    expect(await damageOf(place)).toBe('the incarnation is missing');
+    const location = await prepare([[SCHEMA_KEY, bytes(String(SCHEMA_VERSION))]]);
+    expect(await damageOf(location)).toBe('the incarnation is missing');
   });
 
   test('a database with an incomplete batch of ids is damaged', async () => {
-    const place = await prepare([]);
-    await (await open(place)).close();
-    const level: AnyLevel = 'level' in place ? place.level : new Level(join(dir, 'db'));
+    const location = await prepare([]);
+    await (await open(location)).close();
+    const level: AnyLevel = 'level' in location ? location.level : new Level(join(dir, 'db'));
     await put(level, logKey({ bucket: 1, sequence: 1 }), new Uint8Array(17));
-    if ('dir' in place) await level.close();
-    expect(await damageOf(place)).toBe('a batch of ids has 17 bytes');
+    if ('dir' in location) await level.close();
+    expect(await damageOf(location)).toBe('a batch of ids has 17 bytes');
   });
 
   test('a database with an invalid key in its log is damaged', async () => {
-    const place = await prepare([]);
-    await (await open(place)).close();
-    const level: AnyLevel = 'level' in place ? place.level : new Level(join(dir, 'db'));
+    const location = await prepare([]);
+    await (await open(location)).close();
+    const level: AnyLevel = 'level' in location ? location.level : new Level(join(dir, 'db'));
     await put(level, logKey({ bucket: 1, sequence: 1 }).subarray(0, 5), new Uint8Array(36));
-    if ('dir' in place) await level.close();
-    expect(await damageOf(place)).toBe('a key in the log has 5 bytes');
+    if ('dir' in location) await level.close();
+    expect(await damageOf(location)).toBe('a key in the log has 5 bytes');
   });
 });
 

@@ -59,7 +59,7 @@ async function opened(
   return { found, damaged };
 }
 
-const places: readonly (readonly [name: string, make: () => (maxBytes?: number) => Journal])[] = [
+const backends: readonly (readonly [name: string, make: () => (maxBytes?: number) => Journal])[] = [
   [
     'files',
     () => {
@@ -85,7 +85,7 @@ const places: readonly (readonly [name: string, make: () => (maxBytes?: number) 
   ],
 ];
 
-describe.each(places)('a journal in %s', (_name, make) => {
+describe.each(backends)('a journal in %s', (_name, make) => {
   test('gives back what it was given, in order, when it is opened again', async () => {
     const open = make();
     const journal = open();
@@ -131,7 +131,7 @@ describe.each(places)('a journal in %s', (_name, make) => {
       });
   });
 
-  test('reads nothing before the place where it is needed, and still has it', async () => {
+  test('reads nothing before the position from which it is needed, and still has it', async () => {
     const open = make();
     let journal = open(200);
     await opened(journal);

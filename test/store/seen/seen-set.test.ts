@@ -142,12 +142,12 @@ describe('the seen-set', () => {
     const seconds = Array.from({ length: 10_000 }, (_, n) =>
       createHash('sha256').update(String(n)).digest().readUInt32BE(),
     );
-    const placesUnder = (key: IdHashKey): number[] => seconds.map((second) => hashIndex(0, second, key, 32 - 15));
+    const bucketsUnder = (key: IdHashKey): number[] => seconds.map((second) => hashIndex(0, second, key, 32 - 15));
     const key = randomHashKey();
     // At random, they would take about 8,620 places.
-    expect(new Set(placesUnder(key)).size).toBeGreaterThan(7_000);
-    const other = placesUnder([key[0] ^ 0x5a5a5a5a, key[1] ^ 0x5a5a5a5a]);
-    const same = placesUnder(key).filter((place, n) => place === other[n]);
+    expect(new Set(bucketsUnder(key)).size).toBeGreaterThan(7_000);
+    const other = bucketsUnder([key[0] ^ 0x5a5a5a5a, key[1] ^ 0x5a5a5a5a]);
+    const same = bucketsUnder(key).filter((place, n) => place === other[n]);
     expect(same.length).toBeLessThan(100);
   });
 

@@ -9,9 +9,9 @@ import type { Device } from '../../groups/support/timed.ts';
 
 /** @returns `type`, which resolves with all that the chat has said since the last line */
 async function chatAt(world: Timed, { node, trip }: Device): Promise<(line?: string) => Promise<string>> {
-  const room = await enter(node, 'trip');
-  const [roles, members, said] = [new RoleCommands(room), new MemberCommands(room), [] as string[]];
-  room.news$.subscribe((news) => news.type === 'people' && said.push(...roles.update(news)));
+  const group = await enter(node, 'trip');
+  const [roles, members, said] = [new RoleCommands(group), new MemberCommands(group), [] as string[]];
+  group.news$.subscribe((news) => news.type === 'people' && said.push(...roles.update(news)));
   return async (line = '') => {
     const [command = '', about = ''] = line.split(' ');
     const answers = Promise.all([members.run(command, about, trip.people), roles.run(command, about)]);

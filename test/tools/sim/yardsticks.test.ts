@@ -97,8 +97,8 @@ describe('floods', () => {
 describe('the heap', () => {
   test('items come out of the heap by time, then in the order they went in', () => {
     const heap = new Heap<string>();
-    const dice = seededRandom(5);
-    const given = Array.from({ length: 5_000 }, (_, order) => ({ atMs: dice.below(100), order }));
+    const random = seededRandom(5);
+    const given = Array.from({ length: 5_000 }, (_, order) => ({ atMs: random.below(100), order }));
     for (const { atMs, order } of given) heap.push(atMs, `${atMs} ${order}`);
     const expected = [...given]
       .sort((a, b) => a.atMs - b.atMs || a.order - b.order)

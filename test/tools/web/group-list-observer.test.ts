@@ -52,7 +52,7 @@ test('a message that comes late stands where the group has it, whatever the cloc
   expect(order).toEqual(['earliest', 'first', 'late', 'third']);
 });
 
-test('a message that its author changes keeps its place, and one that is taken back goes', async () => {
+test('a message that its author changes keeps its position, and one that is taken back goes', async () => {
   const { picture, put, ready } = follows('trip', [BOB]);
   await ready;
   put(0, 0, said('one', 1), said('two', 2), said('three', 3));

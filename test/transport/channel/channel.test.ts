@@ -28,7 +28,7 @@ interface Plan {
   readonly key?: Uint8Array;
   readonly nowMs?: number;
   readonly expected?: PeerId;
-  readonly isCarried?: boolean;
+  readonly isRelayed?: boolean;
   readonly safeMessageBytes?: number;
   readonly rekeyAfter?: { readonly frames: number; readonly bytes: number };
   /** Runs in `onReady`. */
@@ -69,8 +69,8 @@ class End {
           this.events.push(`message of ${message.length}`);
           this.onMessage(message);
         },
-        onParcel: ([label], piece, leftBytes) =>
-          this.events.push(`parcel ${label}: ${piece.length} bytes of ${piece[0]}, ${leftBytes} left`),
+        onBulkPiece: ([label], piece, leftBytes) =>
+          this.events.push(`bulk ${label}: ${piece.length} bytes of ${piece[0]}, ${leftBytes} left`),
         onResume: (number) => this.events.push(`resume ${number}`),
         onGoaway: (reason) => this.events.push(`goaway ${reason}`),
         onClose: (fault) => {
@@ -79,7 +79,7 @@ class End {
         },
       },
       ...(plan.rekeyAfter && { rekeyAfter: plan.rekeyAfter }),
-      ...(plan.isCarried && { isCarried: true }),
+      ...(plan.isRelayed && { isRelayed: true }),
     };
     this.channel = new SecureChannel(options);
   }
@@ -89,13 +89,13 @@ function name(peer: PeerId): string {
   return peer === annsIdentity.id ? 'ann' : peer === bobsIdentity.id ? 'bob' : 'somebody';
 }
 
-function tapped(connection: Connection, wire: Uint8Array[], { tamper, isCarried, safeMessageBytes }: Plan): Connection {
+function tapped(connection: Connection, wire: Uint8Array[], { tamper, isRelayed, safeMessageBytes }: Plan): Connection {
   return {
     safeMessageBytes,
     remoteHost: connection.remoteHost,
     get bufferedBytes() {
       // A friend takes everything at once.
-      return isCarried === true ? 0 : connection.bufferedBytes;
+      return isRelayed === true ? 0 : connection.bufferedBytes;
     },
     listen: (listener) => connection.listen(listener),
     send: (message) => {
@@ -483,24 +483,24 @@ describe('messages', () => {
     expect(bob.messages.map(({ length }) => length)).toEqual([MAX_CHANNEL_MESSAGE_BYTES]);
   });
 
-  test('a parcel travels beside the frames as it is, and messages go on behind it', async () => {
+  test('a bulk transfer travels beside the frames as it is, and messages go on behind it', async () => {
     const [ann, bob] = await pair({ safeMessageBytes: 16 * 1024 });
     ann.channel.send(bytes(1));
-    ann.channel.sendParcel(bytes(7), [new Uint8Array(20_000).fill(2), bytes(3)]);
+    ann.channel.sendBulk(bytes(7), [new Uint8Array(20_000).fill(2), bytes(3)]);
     ann.channel.send(bytes(4, 4));
     await settle();
     expect(bob.events).toEqual([
       'ready ann',
       'message of 1',
-      'parcel 7: 16384 bytes of 2, 3617 left',
-      'parcel 7: 3616 bytes of 2, 1 left',
-      'parcel 7: 1 bytes of 3, 0 left',
+      'bulk 7: 16384 bytes of 2, 3617 left',
+      'bulk 7: 3616 bytes of 2, 1 left',
+      'bulk 7: 1 bytes of 3, 0 left',
       'message of 2',
     ]);
     expect(ann.wire.filter(([first]) => first === 2).length).toBeGreaterThanOrEqual(2);
   });
 
-  test('a message that is longer than the rest of its parcel ends the channel', async () => {
+  test('a message that is longer than the rest of its bulk transfer ends the channel', async () => {
     const { bob, send, raw } = await byHand();
     send(bytes(26, 4, 0, 0, 0, 2, 9));
     raw(bytes(1, 2, 3));
@@ -519,7 +519,7 @@ describe('messages', () => {
 
   test('over a friend who carries, messages count as buffered until the peer has read them', async () => {
     const [near, far] = await pipe();
-    const ann = new End(near, { isCarried: true }, true);
+    const ann = new End(near, { isRelayed: true }, true);
     const bob = new End(far, { identity: bobsIdentity }, false);
     await settle();
     far.pause?.();

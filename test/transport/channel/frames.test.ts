@@ -156,7 +156,7 @@ describe('reading', () => {
       result: { ok: false, reason: 'bad-control' },
     },
     {
-      name: 'a parcel without its whole length',
+      name: 'a bulk transfer without its whole length',
       frames: [Uint8Array.of(18, 4, 0, 0, 1)],
       result: { ok: false, reason: 'bad-control' },
     },
@@ -248,7 +248,7 @@ describe('properties', () => {
     reason.map((text): Control => ({ type: 'goaway', reason: text })),
     fc
       .record({ length: fc.nat(), label: fc.uint8Array({ minLength: 1, maxLength: 9 }) })
-      .map((parcel): Control => ({ type: 'parcel', ...parcel })),
+      .map((bulk): Control => ({ type: 'bulk', ...bulk })),
   );
   const length = fc.oneof(
     fc.nat(300),

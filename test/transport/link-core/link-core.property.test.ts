@@ -37,10 +37,10 @@ describe('whatever happens', () => {
       type: fc.constant('Accepted'),
       connection: fc.constant(0),
       hostPrefix: fc.constantFrom('', 'a', 'b'),
-      carrier: fc.constantFrom(undefined, 'c'),
+      relayHost: fc.constantFrom(undefined, 'c'),
     }),
-    fc.record({ type: fc.constant('Authenticated'), connection, peer, isCarried: fc.boolean() }),
-    fc.record({ type: fc.constant('Authenticated'), connection, peer, isCarried: fc.boolean() }),
+    fc.record({ type: fc.constant('Authenticated'), connection, peer, isRelayed: fc.boolean() }),
+    fc.record({ type: fc.constant('Authenticated'), connection, peer, isRelayed: fc.boolean() }),
     fc.record({ type: fc.constantFrom('GoawayReceived', 'Closed'), connection, reason }),
     fc.record({ type: fc.constant('Buffered'), connection, bufferedBytes: fc.constantFrom(0, 1001, 4001, 20_000) }),
     fc.record({ type: fc.constant('DisconnectRequested'), peer, reason }),
@@ -126,7 +126,7 @@ describe('two peers', () => {
   interface End {
     readonly node: Node;
     readonly id: ConnectionId;
-    readonly isCarried: boolean;
+    readonly isRelayed: boolean;
     other: End | undefined;
     isOpen: boolean;
     /** The peer let us in. */
@@ -151,7 +151,7 @@ describe('two peers', () => {
     }
 
     /** Whether a friend carries the next connection. */
-    isCarried(): boolean {
+    isRelayed(): boolean {
       return this.#random.below(2) === 0;
     }
 
@@ -219,15 +219,15 @@ describe('two peers', () => {
     }
 
     #dial(id: ConnectionId): void {
-      const isCarried = this.#world.isCarried();
-      const near = this.#end(this, id, isCarried);
+      const isRelayed = this.#world.isRelayed();
+      const near = this.#end(this, id, isRelayed);
       const after = (run: () => void): void =>
         this.#world.at(this.#world.nowMs + this.#world.delayMs(), () => near.isOpen && run());
       after(() => {
-        const far = this.#end(this.remote, this.remote.core.nextId(), isCarried);
+        const far = this.#end(this.remote, this.remote.core.nextId(), isRelayed);
         near.other = far;
         far.other = near;
-        this.remote.step({ type: 'Accepted', connection: far.id, hostPrefix: '', carrier: undefined });
+        this.remote.step({ type: 'Accepted', connection: far.id, hostPrefix: '', relayHost: undefined });
         after(() => this.remote.#onProof(far));
       });
     }
@@ -235,15 +235,15 @@ describe('two peers', () => {
     #onProof(end: End): void {
       if (!end.isOpen) return;
       end.admitted = true;
-      this.step({ type: 'Authenticated', connection: end.id, peer: this.#peer, isCarried: end.isCarried });
+      this.step({ type: 'Authenticated', connection: end.id, peer: this.#peer, isRelayed: end.isRelayed });
       if (!end.saidGoaway) this.#send(end, 'welcome');
     }
 
-    #end(node: Node, id: ConnectionId, isCarried: boolean): End {
+    #end(node: Node, id: ConnectionId, isRelayed: boolean): End {
       const end: End = {
         node,
         id,
-        isCarried,
+        isRelayed,
         other: undefined,
         isOpen: true,
         admitted: false,
@@ -269,7 +269,7 @@ describe('two peers', () => {
       if (item === 'end' || (item === 'goaway' && !end.admitted)) return this.#break(end);
       if (!end.admitted) {
         end.admitted = true;
-        this.step({ type: 'Authenticated', connection: end.id, peer: this.#peer, isCarried: end.isCarried });
+        this.step({ type: 'Authenticated', connection: end.id, peer: this.#peer, isRelayed: end.isRelayed });
       }
       if (item === 'goaway') this.step({ type: 'GoawayReceived', connection: end.id, reason: 'duplicate' });
       if (typeof item === 'object') this.#order.resumed(end.id, item.resume);
@@ -343,9 +343,9 @@ describe('two peers', () => {
             node.current?.isOpen === true && node.current.other === node.remote.current,
             'they use different connections',
           );
-          const hadDirect = [...node.ends.values()].some(({ isCarried, admitted }) => !isCarried && admitted);
+          const hadDirect = [...node.ends.values()].some(({ isRelayed, admitted }) => !isRelayed && admitted);
           check(
-            node.current?.isCarried !== hadDirect,
+            node.current?.isRelayed !== hadDirect,
             'a friend carries the link, though there was a direct connection',
           );
           check(

@@ -35,18 +35,18 @@ function play(past: Past, core: LinkCore = new LinkCore(self, limits)): LinkEffe
   });
 }
 
-const accepted = (connection: number, hostPrefix = `host-${connection}`, carrier?: string): LinkInput => ({
+const accepted = (connection: number, hostPrefix = `host-${connection}`, relayHost?: string): LinkInput => ({
   type: 'Accepted',
   connection,
   hostPrefix,
-  carrier,
+  relayHost,
 });
 const requested = (connection: number): LinkInput => ({ type: 'DialRequested', connection });
-const authenticated = (connection: number, peer: PeerId, isCarried = false): LinkInput => ({
+const authenticated = (connection: number, peer: PeerId, isRelayed = false): LinkInput => ({
   type: 'Authenticated',
   connection,
   peer,
-  isCarried,
+  isRelayed,
 });
 const closed = (connection: number): LinkInput => ({ type: 'Closed', connection, reason: 'lost' });
 const goaway = (connection: number, reason = 'duplicate'): LinkInput => ({

@@ -65,7 +65,7 @@ export class Node {
           this.events.push(`dial failed ${address}`);
         },
         onWoken: () => undefined,
-        onParcel: () => undefined,
+        onBulkPiece: () => undefined,
         onDrained: () => this.events.push('drained'),
       },
       ...rest,

@@ -79,10 +79,10 @@ describe('a search', () => {
 describe('simultaneous dials', () => {
   test('200 pairs that dial each other at once get one link each, and every message arrives once, in order', async () => {
     new Time(); // Time stands still, so that no handshake times out on a slow machine.
-    const dice = seededRandom('dials');
+    const random = seededRandom('dials');
     const inTurns = (turns: number, run: () => void): void =>
       void setImmediate(() => (turns === 0 ? run() : inTurns(turns - 1, run)));
-    const network = new MemoryNetwork({ schedule: (run) => inTurns(dice.below(8), run) });
+    const network = new MemoryNetwork({ schedule: (run) => inTurns(random.below(8), run) });
     const pairs = await Promise.all(
       Array.from({ length: 200 }, async (_, i) => {
         const both = [0, 1].map((side) => new Node(network.transport(`${side}-${i}`)));

@@ -20,8 +20,8 @@ function listening(): { callers: AddressValidator; sent: Sent[] } {
   return { sent, callers: new AddressValidator(OURS, (packet, to) => sent.push({ packet, to })) };
 }
 
-const call = (password = OURS, door = ''): Buffer =>
-  writeRequest({ transaction: randomBytes(12), username: `${hex(THEIRS)}${door}:them` }, password);
+const call = (password = OURS, relayPath = ''): Buffer =>
+  writeRequest({ transaction: randomBytes(12), username: `${hex(THEIRS)}${relayPath}:them` }, password);
 /** A success response, as an answer to our question. */
 const answer = (question: Buffer): Buffer => Buffer.concat([Buffer.of(1, 1, 0, 0), question.subarray(4, 20)]);
 
@@ -38,7 +38,7 @@ test('a caller is known once it has answered the question that we sent to its ad
     called: `${hex(THEIRS)}/to/${'0f'.repeat(16)}`,
     name: 'them',
     password: THEIRS,
-    door: `/to/${'0f'.repeat(16)}`,
+    relayPath: `/to/${'0f'.repeat(16)}`,
     packet,
   };
   expect(callers.received(response, at('192.0.2.1'))).toMatchObject(caller);
@@ -87,7 +87,7 @@ test('no bytes make it throw', () => {
   );
 });
 
-test('one address range opens eight connections at once, and the busiest gives way when all 64 places are taken', () => {
+test('one address range opens eight connections at once, and the busiest gives way when all 64 slots are taken', () => {
   const ended: string[] = [];
   const opening = (host: string): { caller: Caller; cancel(): void } => ({
     caller: { host } as Caller,

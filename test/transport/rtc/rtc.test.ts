@@ -29,19 +29,19 @@ test('the same secret makes the same certificate, which is a valid one', () => {
   expect(certificateFrom(new Uint8Array(32).fill(1)).fingerprint).not.toEqual(first.fingerprint);
 });
 
-test('an address to dial has an IP address, a port and a fingerprint, and perhaps a door', () => {
-  const door = `/to/${'0'.repeat(32)}`;
-  expect(rtcAddress(`rtc://[2001:db8::1]:7701/${FINGERPRINT}${door}`, 'dial')).toMatchObject({
+test('an address to dial has an IP address, a port and a fingerprint, and perhaps a relay path', () => {
+  const relayPath = `/to/${'0'.repeat(32)}`;
+  expect(rtcAddress(`rtc://[2001:db8::1]:7701/${FINGERPRINT}${relayPath}`, 'dial')).toMatchObject({
     host: '2001:db8::1',
     port: 7701,
     fingerprint: FINGERPRINT,
-    door,
+    relayPath,
   });
   expect(rtcAddress('rtc://0.0.0.0:7701', 'listen')).toMatchObject({
     host: '0.0.0.0',
     port: 7701,
     fingerprint: '',
-    door: '',
+    relayPath: '',
   });
   for (const bad of [
     'rtc://192.0.2.1:7701',

@@ -47,7 +47,7 @@ function loaded(...coins: readonly number[]): Random {
     choosing = false;
     return 0;
   };
-  const dice: Random = {
+  const random: Random = {
     below: (bound) =>
       bound === 2 ** 32
         ? bound - 1
@@ -56,9 +56,9 @@ function loaded(...coins: readonly number[]): Random {
           : bound === 5
             ? 4
             : choose(),
-    fork: () => dice,
+    fork: () => random,
   };
-  return dice;
+  return random;
 }
 
 function coreOf(
@@ -775,7 +775,7 @@ describe('proxies that we avoid', () => {
 
 describe('stems', () => {
   const FRIENDS = [BOB, CAT, DAN, peerOf(0xe), peerOf(0xf)];
-  const dice = (seed: string, diffuses = false): Random => {
+  const rng = (seed: string, diffuses = false): Random => {
     const random = seededRandom(seed);
     const rolled: Random = {
       below: (bound) => (bound === 5 ? Number(!diffuses) : random.below(bound)),
@@ -786,7 +786,7 @@ describe('stems', () => {
 
   // test/rules.md#stem
   test('our own rumors take one way for an epoch, and so do those of each peer', () => {
-    const core = coreOf(STEM, { random: dice('edges') }, FRIENDS.slice(0, 4));
+    const core = coreOf(STEM, { random: rng('edges') }, FRIENDS.slice(0, 4));
     const own = new Set([1, 2, 3, 4, 5, 6, 7, 8].map((n) => wayOf(core, n, NOW)));
     const ofBob = new Set([11, 12, 13, 14, 15].map((n) => wayOf(core, n, NOW, BOB)));
     expect([own.size, ofBob.size, ofBob.has(BOB)]).toEqual([1, 1, false]);
@@ -795,7 +795,7 @@ describe('stems', () => {
   test('the ways change after ten to eleven minutes', () => {
     const ways = new Set<unknown>();
     for (let seed = 0; seed < 40; seed += 1) {
-      const core = coreOf(STEM, { random: dice(`turns ${seed}`) }, FRIENDS.slice(0, 4));
+      const core = coreOf(STEM, { random: rng(`turns ${seed}`) }, FRIENDS.slice(0, 4));
       const [first, last, next] = [
         wayOf(core, 1, NOW),
         wayOf(core, 2, NOW + EPOCH_MIN_MS - 1),
@@ -810,7 +810,7 @@ describe('stems', () => {
   test('mutuals are the first choice for a proxy, then targets', () => {
     const anybody = { ...STEM, hear: 'anybody', tell: 'anybody' } as const;
     for (let seed = 0; seed < 20; seed += 1) {
-      const core = coreOf(anybody, { random: dice(`pals ${seed}`) }, [BOB, CAT]);
+      const core = coreOf(anybody, { random: rng(`pals ${seed}`) }, [BOB, CAT]);
       core.step({ type: 'PalChanged', change: 'near', peer: DAN }, NOW);
       core.step({ type: 'WatchAsked', peer: DAN }, NOW);
       expect(wayOf(core, 1, NOW)).not.toBe(DAN);
@@ -821,7 +821,7 @@ describe('stems', () => {
   });
 
   test('a diffuser publishes passed rumors for an epoch, and still passes on its own', () => {
-    const core = coreOf(STEM, { random: dice('diffuser', true) }, FRIENDS.slice(0, 4));
+    const core = coreOf(STEM, { random: rng('diffuser', true) }, FRIENDS.slice(0, 4));
     expect([1, 2, 3].map((n) => wayOf(core, n, NOW, BOB))).toEqual(['published', 'published', 'published']);
     expect(FRIENDS).toContain(wayOf(core, 4, NOW));
   });

@@ -140,7 +140,7 @@ describe('a call', () => {
     expect(await app.call.addOnce('milk').catch(() => list.items)).toEqual(['milk']);
   });
 
-  test('that throws in its final place is reported, and holds up no later call', async () => {
+  test('that throws in its final position is reported, and holds up no later call', async () => {
     const [ann, bob] = await people(2);
     const failed = [ann, bob].map(({ app }) => next(app.events$, ({ name }) => name === 'call-failed'));
     for (const { app } of [ann, bob]) await app.call.addOnce('milk');

@@ -202,7 +202,7 @@ export async function readAddressBook(
   };
   const saved = await store.readMeta(BOOK_KEY);
   const book = saved === undefined ? new AddressBook(options) : AddressBook.fromBytes(saved, options, nowMs);
-  const places = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
+  const ofFriends = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
   // The empty list excludes address hints: those are unsigned, and have not passed the address book's filter for
@@ -210,7 +210,7 @@ export async function readAddressBook(
   const ofMembers = members.map(
     (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
   );
-  for (const [id, known] of [...ofMembers, ...places, [identity.id, peers?.addresses ?? []] as const])
+  for (const [id, known] of [...ofMembers, ...ofFriends, [identity.id, peers?.addresses ?? []] as const])
     for (const address of [...known].reverse()) book.worked(id, address, nowMs);
   return book.toBytes();
 }

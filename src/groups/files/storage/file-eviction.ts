@@ -29,19 +29,19 @@ export function filesToEvict(
   maxBytes: number,
   newest: string,
 ): readonly string[] {
-  const rooms = new Map<string, { bytes: number; readonly files: string[] }>();
+  const shares = new Map<string, { bytes: number; readonly files: string[] }>();
   let bytes = 0;
   for (const [file, { by }] of [...files].sort(([, a], [, b]) => a.atMs - b.atMs)) {
     if (by === US) continue;
-    const room = rooms.get(by) ?? { bytes: 0, files: [] };
-    rooms.set(by, room);
+    const share = shares.get(by) ?? { bytes: 0, files: [] };
+    shares.set(by, share);
     bytes += sizeOf(file);
-    room.bytes += sizeOf(file);
-    if (file !== newest) room.files.push(file);
+    share.bytes += sizeOf(file);
+    if (file !== newest) share.files.push(file);
   }
   const gone: string[] = [];
   while (bytes > maxBytes) {
-    const fullest = maxBy([...rooms.values()], (room) => room.bytes);
+    const fullest = maxBy([...shares.values()], (share) => share.bytes);
     const oldest = fullest?.files.shift();
     if (fullest === undefined || oldest === undefined) break;
     fullest.bytes -= sizeOf(oldest);

@@ -90,7 +90,7 @@ export function paysForData(): boolean {
 export function videoAddress(
   _file: string,
   _type: string,
-  _read: (place: number) => Promise<Uint8Array>,
+  _read: (position: number) => Promise<Uint8Array>,
 ): Promise<string | undefined> {
   return Promise.resolve(undefined);
 }
@@ -150,38 +150,38 @@ class Folder implements FileStore {
   }
 
   async add(source: FileSource): Promise<string> {
-    const place = `${NEW}${(this.#added += 1)}`;
+    const name = `${NEW}${(this.#added += 1)}`;
     try {
       await this.#makeFolder();
       const list = new HashList();
-      for await (const chunk of typeof source === 'string' ? this.#copy(source, place) : this.#save(source, place))
+      for await (const chunk of typeof source === 'string' ? this.#copy(source, name) : this.#save(source, name))
         await list.add(chunk);
       const { file, hashes } = await list.end();
-      await this.#letGo(place);
-      await this.#locks.run(file, () => this.#adopt(place, file, hashes));
+      await this.#letGo(name);
+      await this.#locks.run(file, () => this.#adopt(name, file, hashes));
       return file;
     } catch (error) {
-      await this.#letGo(place);
+      await this.#letGo(name);
       // If this fails, the next start removes the temporary file.
-      await rm(this.pathOf(place)).catch(() => undefined);
+      await rm(this.pathOf(name)).catch(() => undefined);
       throw error;
     }
   }
 
   /** Moves a temporary file to its content address, as a file that this device attached. */
-  async #adopt(place: string, file: string, hashes: Uint8Array): Promise<void> {
+  async #adopt(name: string, file: string, hashes: Uint8Array): Promise<void> {
     await this.#check(file);
     const known = this.files.get(file);
     if (known?.isWhole === true) {
       // The same file is here already, so discard the new copy. Replacing the existing one would invalidate any `Blob`
       // of it that the app holds.
-      await rm(this.pathOf(place));
+      await rm(this.pathOf(name));
       await writeFile(this.#aboutOf(file), senderOf(US), { flag: 'r+' });
       this.files.set(file, { ...known, by: US });
       return;
     }
     await this.#letGo(file);
-    await rename(this.pathOf(place), this.pathOf(file));
+    await rename(this.pathOf(name), this.pathOf(file));
     await this.#begin(file, US, hashes);
     // Windows only syncs a file that is open for writing.
     await this.#handle(file);
@@ -189,22 +189,22 @@ class Folder implements FileStore {
   }
 
   /** Copies a file, by copy-on-write where the file system supports it, and yields its chunks. */
-  async *#copy(source: string, place: string): AsyncGenerator<readonly Uint8Array[]> {
+  async *#copy(source: string, name: string): AsyncGenerator<readonly Uint8Array[]> {
     const [about] = await Promise.all([stat(source), access(source, constants.R_OK)]).catch((cause: unknown) => {
       throw unreadable(cause);
     });
     if (!about.isFile()) throw unreadable(new Error(`${source} is a folder or a device, and no file.`));
     expectSize(about.size);
-    await copyFile(source, this.pathOf(place), constants.COPYFILE_FICLONE);
-    await chmod(this.pathOf(place), MODE);
-    yield* this.#chunksIn(place);
+    await copyFile(source, this.pathOf(name), constants.COPYFILE_FICLONE);
+    await chmod(this.pathOf(name), MODE);
+    yield* this.#chunksIn(name);
   }
 
-  async *#save(source: Exclude<FileSource, string>, place: string): AsyncGenerator<readonly Uint8Array[]> {
-    await writeFile(this.pathOf(place), '', { mode: MODE });
+  async *#save(source: Exclude<FileSource, string>, name: string): AsyncGenerator<readonly Uint8Array[]> {
+    await writeFile(this.pathOf(name), '', { mode: MODE });
     let chunk = 0;
     for await (const pieces of chunksIn(source)) {
-      await this.write(place, chunk, pieces);
+      await this.write(name, chunk, pieces);
       yield pieces;
       chunk += 1;
     }
@@ -214,10 +214,10 @@ class Folder implements FileStore {
    * Yields all chunks of a file on disk, including those not yet downloaded, which read as zeros. They share one
    * buffer, which the next chunk overwrites.
    */
-  async *#chunksIn(place: string): AsyncGenerator<readonly Uint8Array[]> {
+  async *#chunksIn(name: string): AsyncGenerator<readonly Uint8Array[]> {
     const buffer = new Uint8Array(CHUNK_BYTES);
     for (let chunk = 0; ; chunk += 1) {
-      const handle = await this.#handle(place);
+      const handle = await this.#handle(name);
       const { bytesRead } = await handle.read(buffer, 0, CHUNK_BYTES, chunk * CHUNK_BYTES);
       if (bytesRead > 0) yield [buffer.subarray(0, bytesRead)];
       if (bytesRead < CHUNK_BYTES) return;
@@ -265,10 +265,10 @@ class Folder implements FileStore {
     const handle = await this.#handle(file);
     // The user has attached the same file meanwhile, so the downloaded chunk is not needed.
     if (this.#isWhole(file)) return;
-    const place = chunk * CHUNK_BYTES;
+    const position = chunk * CHUNK_BYTES;
     const written = await this.#timed(
-      () => writevSync(handle.fd, pieces, place),
-      async () => (await handle.writev(pieces, place)).bytesWritten,
+      () => writevSync(handle.fd, pieces, position),
+      async () => (await handle.writev(pieces, position)).bytesWritten,
     );
     if (written < pieces.reduce((sum, { length }) => sum + length, 0)) throw new Error('There is no more room.');
   }
@@ -277,10 +277,10 @@ class Folder implements FileStore {
     if (chunk === HASHES) return (await readFile(this.#aboutOf(file))).subarray(SENDER_BYTES + at).subarray(0, bytes);
     const handle = await this.#handle(file);
     const buffer = new Uint8Array(lend(bytes), 0, bytes);
-    const place = chunk * CHUNK_BYTES + at;
+    const position = chunk * CHUNK_BYTES + at;
     const read = await this.#timed(
-      () => readSync(handle.fd, buffer, 0, bytes, place),
-      async () => (await handle.read(buffer, 0, bytes, place)).bytesRead,
+      () => readSync(handle.fd, buffer, 0, bytes, position),
+      async () => (await handle.read(buffer, 0, bytes, position)).bytesRead,
     );
     return read === bytes ? buffer : undefined;
   }

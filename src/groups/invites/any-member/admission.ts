@@ -68,7 +68,7 @@ export class Admission {
    * @param path `/link/<group id>/<hash of the token>/<number of uses>/<newest protocol version of the newcomer>`
    */
   async answer(from: PeerId, path: string): Promise<Effect> {
-    const [, , id = '', link = '', places, version] = path.split('/');
+    const [, , id = '', link = '', maxUses, version] = path.split('/');
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
@@ -87,7 +87,7 @@ export class Admission {
       const isUser = keys.some(({ users }) => users.includes(from));
       return fact([], 'link', { name, id, welcome, isUser } satisfies Admitted);
     }
-    const offer = offerOf(members, link, Number(places), this.#port.node.clock.now());
+    const offer = offerOf(members, link, Number(maxUses), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
     return fact([], 'link', { name, id, context: contextFor(saved, offer[0]!), grants } satisfies Offer);

@@ -51,8 +51,8 @@ const HEAD_BYTES = 3;
 const KEY_DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/2 link key\0');
 
 /** Derives the link keys from an invite's token, one for each use of the link. */
-export function keysFrom(token: Uint8Array, places: number): readonly Identity[] {
-  return Array.from({ length: places }, (_, index) =>
+export function keysFrom(token: Uint8Array, maxUses: number): readonly Identity[] {
+  return Array.from({ length: maxUses }, (_, index) =>
     identityFromSeed(primitives().sha256(concat([KEY_DOMAIN, token, Uint8Array.of(index)]))),
   );
 }
@@ -96,7 +96,7 @@ export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite
  * @throws HearsayError `HEARSAY_BAD_INVITE`
  */
 export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | 'group'>): GroupPart {
-  const { id, rules, places, grant, isGuest, members } = (group ?? {}) as Readonly<Record<string, unknown>>;
+  const { id, rules, places: maxUses, grant, isGuest, members } = (group ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof rules === 'number' && !isSpoken({ rules }))
     throw bad('This group needs a newer version than yours. Update hearsay, then use the same link again.');
   const list: readonly unknown[] = Array.isArray(members) ? members.slice(0, MAX_CONTACTS) : [];
@@ -108,10 +108,10 @@ export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | '
     return isBytes(key) && key.length === ID_BYTES && at.length > 0 ? [{ id: peerIdOf(key), addresses: at }] : [];
   });
   const hasId = isBytes(id) && (id.length === ID_BYTES || id.length === ID_BYTES / 2);
-  const hasPlaces = typeof places === 'number' && Number.isInteger(places) && places >= 1 && places <= MAX_PEOPLE;
-  if (!hasId || !hasPlaces || typeof rules !== 'number' || !isBytes(grant) || contacts.length === 0)
+  const hasUses = typeof maxUses === 'number' && Number.isInteger(maxUses) && maxUses >= 1 && maxUses <= MAX_PEOPLE;
+  if (!hasId || !hasUses || typeof rules !== 'number' || !isBytes(grant) || contacts.length === 0)
     throw bad('This invite does not say which group it is for. Ask for a new one.');
-  return { id: readHex(id, 0, id.length), rules, places, grant, isGuest: isGuest === true, members: contacts };
+  return { id: readHex(id, 0, id.length), rules, places: maxUses, grant, isGuest: isGuest === true, members: contacts };
 }
 
 /** Whether a link works while its inviter is offline: any member can honour it, and it names another device. */

@@ -51,27 +51,27 @@ export class LinkIssuer {
    * Grants the link keys of a new any-member link, and saves the invite.
    * @returns the link
    */
-  async make(handle: AnyHandle, { people: places = 1, device = false, befriend }: LinkOptions): Promise<string> {
+  async make(handle: AnyHandle, { people: maxUses = 1, device = false, befriend }: LinkOptions): Promise<string> {
     const [{ node, directory }, { name }] = [this.#port, handle];
     expect(!device, 'device', 'to be left out with `anyMember`: only you can let in a device of your own', device);
-    expectCount('people', places, MAX_PEOPLE);
+    expectCount('people', maxUses, MAX_PEOPLE);
     if (!handle.protocol.revokesGrants) throw refusalOf('old-rules', name);
     const members = await this.#contacts(handle);
     const token = primitives().randomBytes(TOKEN_BYTES);
     const [link, expiresMs] = [tokenHash(token), node.clock.now() + INVITE_LIFE_MS];
-    const keys = keysFrom(token, places).map(({ id }) => id);
+    const keys = keysFrom(token, maxUses).map(({ id }) => id);
     const saved = directory.groups.get(name);
     if (saved === undefined) throw refusalOf('not-a-member', name);
     const id = idOfGroup(saved);
     const write = (grant: Uint8Array): Promise<string> => {
-      const part = { id, rules: handle.protocol.version, places, grant, isGuest: !befriend, members };
+      const part = { id, rules: handle.protocol.version, places: maxUses, grant, isGuest: !befriend, members };
       return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
     };
     // If no member has an address, writing the invite link throws `HEARSAY_NO_ADDRESS`. Provoke that error with a dummy
     // grant, before any link key is really granted.
     if (members.length === 0) await write(new Uint8Array(0));
     const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
-    const invite: SavedInvite = { link, expiresMs, people: places, by: [], group: name, isGuest: !befriend };
+    const invite: SavedInvite = { link, expiresMs, people: maxUses, by: [], group: name, isGuest: !befriend };
     await node.invites.add({ [link]: invite });
     this.follow(handle);
     return write(grant);
@@ -234,10 +234,10 @@ function end({ members, membership, nowMs }: GroupCore, keys: readonly LinkKey[]
     throw handle.refusal('not-yours');
 }
 
-function noRoomError(name: string, places: number): HearsayError {
+function noRoomError(name: string, maxUses: number): HearsayError {
   return new HearsayError('HEARSAY_OVERLOADED', {
     field: 'people',
-    message: `There is no room in "${name}" for ${places} more. Each open place of such a link counts as a device that you have let in. Free some with uninvite(), or invite without \`anyMember\`.`,
+    message: `There is no room in "${name}" for ${maxUses} more. Each open place of such a link counts as a device that you have let in. Free some with uninvite(), or invite without \`anyMember\`.`,
     value: 'full',
   });
 }

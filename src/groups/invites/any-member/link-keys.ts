@@ -91,7 +91,7 @@ function hasRemovedUser(members: MembershipLog, link: string): boolean {
 export function offerOf(
   members: MembershipLog,
   link: string,
-  places: number,
+  maxUses: number,
   nowMs: number,
 ): readonly LinkKey[] | LinkRefusal {
   const [keys, free] = [keysOf(members, link), freeKeys(members, link)];
@@ -100,7 +100,7 @@ export function offerOf(
   if (free.length > 0) return 'invite-expired';
   if (hasRemovedUser(members, link)) return 'invite-used';
   const unused = keys.filter(({ users }) => users.length === 0);
-  if (unused.length === 0 && keys.length >= Math.max(1, places)) return 'invite-used';
+  if (unused.length === 0 && keys.length >= Math.max(1, maxUses)) return 'invite-used';
   if (keys.some(({ inviter }) => members.members.has(inviter) && !members.isIn(inviter))) return 'inviter-gone';
   if (unused.some((key) => isOpen(key) && !mayInvite(members, key.inviter))) return 'may-not-invite';
   return unused.some(({ grant }) => grant?.isOpen === false) ? 'withdrawn' : 'unknown-link';

@@ -144,8 +144,8 @@ export class LinkRedeemer implements JoinRoute {
    * one that other members know. A key from an earlier attempt has top priority, since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
-    const { members, places } = this.#part;
-    const lanes = Math.min(members.length, places);
+    const { members, places: maxUses } = this.#part;
+    const lanes = Math.min(members.length, maxUses);
     const earlier = this.#port.directory.attempts[this.hash]?.key;
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);

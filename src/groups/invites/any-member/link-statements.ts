@@ -78,9 +78,20 @@ export function redemption(
   const { key, count, reign } = grant;
   const signBody = (body: object): Uint8Array => signed(key, (message) => sign(concat([context, message])), body);
   const encoded = (hex: string): string | Uint8Array => (reign === undefined ? hex : bytesOf(hex));
-  const place = encoded(grant.id);
-  const add = signBody({ type: 'add', place, count: count + 1, device: encoded(device), isOwn: false, name, reign });
-  return [add, signBody({ ...ending([grant], [idOf(add, reign)], reign !== undefined), place, count: count + 2 })];
+  const grantId = encoded(grant.id);
+  const add = signBody({
+    type: 'add',
+    place: grantId,
+    count: count + 1,
+    device: encoded(device),
+    isOwn: false,
+    name,
+    reign,
+  });
+  return [
+    add,
+    signBody({ ...ending([grant], [idOf(add, reign)], reign !== undefined), place: grantId, count: count + 2 }),
+  ];
 }
 
 /** The statements by which this device ends the grants of link keys. Devices that a link key has admitted stay. */
@@ -93,8 +104,10 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
     // Every statement names the grant under which its author signs (`place`), and has a Lamport timestamp (`count`).
     // Take both from an admission that is drafted but never signed: any statement signed now would have the same.
-    const [{ place, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [Record<string, unknown>];
-    yield { ...ending(some, keeps, isV3), place, count };
+    const [{ place: grantId, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [
+      Record<string, unknown>,
+    ];
+    yield { ...ending(some, keeps, isV3), place: grantId, count };
   }
 }
 

@@ -39,7 +39,7 @@ export class KeeperAdapter {
       return keepers.post(keeper, request.post, (refused) => {
         if (refused !== undefined) returned(keeper);
       });
-    if (request.type === 'drop') return members.drop(request.shelf);
+    if (request.type === 'drop') return members.drop(request.storeId);
     // Only the on-demand keeper code makes the other requests, so it has loaded.
     const code = keeperCode$.value!;
     if (request.type === 'redact')

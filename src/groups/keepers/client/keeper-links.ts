@@ -102,7 +102,7 @@ export class KeeperLinks extends KeeperStoreClient {
    * there.
    * @returns a function that unsubscribes
    */
-  override follow(keeper: PeerId, shelf: string, events: KeeperStoreEvents): () => void {
+  override follow(keeper: PeerId, storeId: string, events: KeeperStoreEvents): () => void {
     const gate = this.#gates.get(keeper) ?? {
       followers: new Set(),
       isOpen: false,
@@ -118,7 +118,7 @@ export class KeeperLinks extends KeeperStoreClient {
         end();
         events.lost();
       }
-      end = super.follow(keeper, shelf, {
+      end = super.follow(keeper, storeId, {
         receivedState: (state) => {
           gate.isIntroduced ||= (state.name ?? state.addresses) !== undefined;
           if (isPersonName(state.name)) this.#names.set(keeper, state.name);
@@ -166,8 +166,8 @@ export class KeeperLinks extends KeeperStoreClient {
    * Asks a keeper to delete the encrypted store that holds one file. Keepers of release 9ff840f refuse that as
    * `forbidden`.
    */
-  release(keeper: PeerId, shelf: string, done: (refused: string | undefined) => void): void {
-    this.poke(keeper, RELEASE, shelf, done);
+  release(keeper: PeerId, storeId: string, done: (refused: string | undefined) => void): void {
+    this.poke(keeper, RELEASE, storeId, done);
   }
 
   poke(keeper: PeerId, mark: string, data: unknown, done: (refused: string | undefined) => void): void {

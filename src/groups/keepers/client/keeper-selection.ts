@@ -23,13 +23,13 @@ import type { AnnouncedKeepers } from './announced-keepers.ts';
 
 /** A request of `KeeperSync` about one encrypted store. */
 export type StoreRequest =
-  | { readonly type: 'follow'; readonly keeper: PeerId; readonly shelf: string; readonly isInside: boolean }
-  | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly shelf: string }
-  | { readonly type: 'ask'; readonly keeper: PeerId; readonly shelf: string; readonly chain: string }
+  | { readonly type: 'follow'; readonly keeper: PeerId; readonly storeId: string; readonly isInside: boolean }
+  | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }
+  | { readonly type: 'ask'; readonly keeper: PeerId; readonly storeId: string; readonly chain: string }
   | {
       readonly type: 'read';
       readonly keeper: PeerId;
-      readonly shelf: string;
+      readonly storeId: string;
       readonly chain: string;
       readonly after: number;
     }
@@ -40,7 +40,7 @@ export type KeeperRequest =
   /** Gives connection management the addresses that members have announced for a keeper, so that it can dial it. */
   | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
   | StoreRequest
-  | { readonly type: 'drop'; readonly keeper: PeerId; readonly shelf: string }
+  | { readonly type: 'drop'; readonly keeper: PeerId; readonly storeId: string }
   | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
   | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
 
@@ -218,7 +218,7 @@ export class KeeperSelection {
   wipe(): void {
     const { our, ring, outcome } = this.#port;
     outcome().isErasure = true;
-    outcome().keeperRequests.push({ type: 'drop', keeper: our, shelf: ring.storeAtMember(our).id });
+    outcome().keeperRequests.push({ type: 'drop', keeper: our, storeId: ring.storeAtMember(our).id });
   }
 
   /**

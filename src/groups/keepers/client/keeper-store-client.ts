@@ -34,8 +34,8 @@ export class KeeperStoreClient {
    * Subscribes to the state of an encrypted store at a keeper: its chains' tips, and whether it is closed.
    * @returns a function that unsubscribes
    */
-  follow(keeper: PeerId, shelf: string, events: KeeperStoreEvents): () => void {
-    const watch = this.peers.watch(keeper, this.topic, `/shelf/${shelf}`, {
+  follow(keeper: PeerId, storeId: string, events: KeeperStoreEvents): () => void {
+    const watch = this.peers.watch(keeper, this.topic, `/shelf/${storeId}`, {
       acked: (refused) => (refused === undefined ? events.linked() : events.refused()),
       fact: (_mark, payload) => {
         const state = dataIn(payload);
@@ -49,8 +49,8 @@ export class KeeperStoreClient {
   }
 
   /** Requests the encrypted summary of a chain. @returns a function that cancels the request */
-  ask(keeper: PeerId, shelf: string, chain: string, done: (summary: Uint8Array) => void): () => void {
-    return this.#once(keeper, `/shelf/${shelf}/${chain}`, (_mark, data) => {
+  ask(keeper: PeerId, storeId: string, chain: string, done: (summary: Uint8Array) => void): () => void {
+    return this.#once(keeper, `/shelf/${storeId}/${chain}`, (_mark, data) => {
       done(isBytes(data) ? data : NOTHING);
       return true;
     });
@@ -63,14 +63,14 @@ export class KeeperStoreClient {
    */
   read(
     keeper: PeerId,
-    shelf: string,
+    storeId: string,
     chain: string,
     after: number,
     done: (items: readonly Uint8Array[], last: number) => void,
   ): () => void {
     const items: Uint8Array[] = [];
     let bytes = 0;
-    return this.#once(keeper, `/shelf/${shelf}/${chain}/${after}`, (mark, data) => {
+    return this.#once(keeper, `/shelf/${storeId}/${chain}/${after}`, (mark, data) => {
       if (mark === 'item' && isBytes(data) && bytes <= MAX_READ_BYTES) {
         items.push(data);
         bytes += data.length;
@@ -85,8 +85,8 @@ export class KeeperStoreClient {
     this.peers.poke(keeper, this.topic, PUT, encodePayload(put), done);
   }
 
-  close(keeper: PeerId, shelf: string): void {
-    this.peers.poke(keeper, this.topic, CLOSE, encodePayload(shelf), () => undefined);
+  close(keeper: PeerId, storeId: string): void {
+    this.peers.poke(keeper, this.topic, CLOSE, encodePayload(storeId), () => undefined);
   }
 
   /** A subscription that ends with its answer. @param heard returns whether the answer is complete */

@@ -33,19 +33,19 @@ export interface KeeperSyncPort {
    * Subscribes to the state of the group's store at a keeper. The implementation must call `KeeperSync.linked` at each
    * new link to the keeper, `receivedState` with each state that arrives, and `lost` when the link ends.
    */
-  follow(keeper: PeerId, shelf: string): void;
+  follow(keeper: PeerId, storeId: string): void;
   /** Unsubscribes from a store at a keeper, and cancels all open requests for it. */
-  unfollow(keeper: PeerId, shelf: string): void;
+  unfollow(keeper: PeerId, storeId: string): void;
   /** Asks the keeper to make a store read-only for good, as after a key rotation. */
-  close(keeper: PeerId, shelf: string): void;
+  close(keeper: PeerId, storeId: string): void;
   /** Requests a chain's encrypted summary. Call `KeeperSync.summarized` with it. */
-  ask(keeper: PeerId, shelf: string, chain: string): void;
+  ask(keeper: PeerId, storeId: string, chain: string): void;
   /** Requests a chain's items with a number above `after`. Call `KeeperSync.item` for each, and then `ended`. */
-  read(keeper: PeerId, shelf: string, chain: string, after: number): void;
+  read(keeper: PeerId, storeId: string, chain: string, after: number): void;
   /** Uploads an item or a summary. Call `KeeperSync.answered` with the result. */
   put(keeper: PeerId, put: Put): void;
   /** Saves this device's read position in a chain. `undefined` means that the whole chain must be read again. */
-  remember(key: string, place: ChainCursor | undefined): void;
+  remember(key: string, cursor: ChainCursor | undefined): void;
   /** Deletes the saved read position in a chain. */
   forget(key: string): void;
   /** Called when a delta from a chain has changed its replica. */

@@ -356,12 +356,12 @@ export class KeeperSync {
       return this.#finish(store, nowMs);
     }
     const isLast = job.sent === partsIn(job.bytes);
-    chain.read = job.place;
+    chain.read = job.cursor;
     // The keeper may already have reported a later item by another member, and that newer chain state must not be
     // overwritten.
-    const isNewest = last <= job.place[0];
+    const isNewest = last <= job.cursor[0];
     const mark = isLast && job.isSure ? this.#markOf(chain, job.summary) : '';
-    if (isNewest) store.states.set(id, [...job.place, mark, bytes, isCut]);
+    if (isNewest) store.states.set(id, [...job.cursor, mark, bytes, isCut]);
     if (!isLast) return this.#putNext(store, chain, job, nowMs);
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
@@ -599,7 +599,7 @@ export class KeeperSync {
       isWhole: whole !== undefined,
       sent: 0,
       after: '',
-      place: START,
+      cursor: START,
     };
     if (!isPuttable(job)) return markIncomplete(chain);
     this.#putNext(store, chain, job, nowMs);
@@ -626,7 +626,7 @@ export class KeeperSync {
 
   #putNext(store: RemoteStore, chain: RemoteChain, job: Extract<ChainJob, { type: 'put' }>, nowMs: number): void {
     const { bytes, summary, isSure, isWhole, sent } = job;
-    const [last, after] = sent === 0 ? stateOf(store, chain) : job.place;
+    const [last, after] = sent === 0 ? stateOf(store, chain) : job.cursor;
     const of = partsIn(bytes);
     const isLast = sent + 1 === of;
     const part = bytes.subarray(sent * PART_BYTES, (sent + 1) * PART_BYTES);
@@ -641,7 +641,7 @@ export class KeeperSync {
     const hasSummary = isLast && isSure;
     const sealed = hasSummary ? chain.sealed.seal(this.#port.encode([cursor[1], summary])) : NOTHING;
     if (sealed.length > MAX_SUMMARY_BYTES) return markIncomplete(chain);
-    Object.assign(job, { sent: sent + 1, after, place: cursor, untilMs: nowMs + PUT_TIMEOUT_MS });
+    Object.assign(job, { sent: sent + 1, after, cursor, untilMs: nowMs + PUT_TIMEOUT_MS });
     chain.job = job;
     this.#port.put(store.keeper, {
       shelf: store.sealed.id,

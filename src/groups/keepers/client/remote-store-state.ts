@@ -81,7 +81,7 @@ export type ChainJob =
       sent: number;
       after: string;
       /** The number and hash of the item that was sent last. */
-      place: ChainCursor;
+      cursor: ChainCursor;
     };
 
 export interface RemoteStore {

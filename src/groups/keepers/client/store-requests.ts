@@ -14,7 +14,7 @@ export class StoreRequests {
   /** The ids of the encrypted stores that members host, as opposed to those at keepers outside the group. */
   readonly #inside = new Set<string>();
   /** The store and chain of each open request, by the function that cancels it. */
-  readonly #asked = new Map<() => void, { readonly shelf: string; readonly chain: string }>();
+  readonly #asked = new Map<() => void, { readonly storeId: string; readonly chain: string }>();
   /** The id of the encrypted store that this device hosts for members. */
   #lent: string | undefined;
 
@@ -25,35 +25,35 @@ export class StoreRequests {
   perform(request: StoreRequest): void {
     const { keeper } = request;
     const { keepers, runEvent } = this.#port;
-    const shelf = request.type === 'put' ? request.put.shelf : request.shelf;
-    if (request.type === 'follow') return this.#follow(keeper, shelf, request.isInside);
-    const links: KeeperStoreClient = this.#inside.has(shelf) ? this.#port.members : keepers;
+    const storeId = request.type === 'put' ? request.put.shelf : request.storeId;
+    if (request.type === 'follow') return this.#follow(keeper, storeId, request.isInside);
+    const links: KeeperStoreClient = this.#inside.has(storeId) ? this.#port.members : keepers;
     switch (request.type) {
       case 'unfollow':
-        this.#followed.get(shelf)?.();
-        return void this.#followed.delete(shelf);
+        this.#followed.get(storeId)?.();
+        return void this.#followed.delete(storeId);
       case 'close':
-        return links.close(keeper, shelf);
+        return links.close(keeper, storeId);
       case 'ask':
-        return this.#ask(shelf, request.chain, (done) =>
-          links.ask(keeper, shelf, request.chain, (summary) => {
+        return this.#ask(storeId, request.chain, (done) =>
+          links.ask(keeper, storeId, request.chain, (summary) => {
             done();
-            runEvent((keeperSync, nowMs) => keeperSync.summarized(shelf, request.chain, summary, nowMs));
+            runEvent((keeperSync, nowMs) => keeperSync.summarized(storeId, request.chain, summary, nowMs));
           }),
         );
       case 'read':
-        return this.#ask(shelf, request.chain, (done) =>
-          links.read(keeper, shelf, request.chain, request.after, (items, last) => {
+        return this.#ask(storeId, request.chain, (done) =>
+          links.read(keeper, storeId, request.chain, request.after, (items, last) => {
             done();
             runEvent((keeperSync, nowMs) => {
-              for (const item of items) keeperSync.item(shelf, request.chain, item, nowMs);
-              keeperSync.ended(shelf, request.chain, last, nowMs);
+              for (const item of items) keeperSync.item(storeId, request.chain, item, nowMs);
+              keeperSync.ended(storeId, request.chain, last, nowMs);
             });
           }),
         );
       case 'put':
         return links.put(keeper, request.put, (refused) =>
-          runEvent((keeperSync, nowMs) => keeperSync.answered(shelf, request.put.chain, refused, nowMs)),
+          runEvent((keeperSync, nowMs) => keeperSync.answered(storeId, request.put.chain, refused, nowMs)),
         );
     }
   }
@@ -70,40 +70,40 @@ export class StoreRequests {
     this.#asked.clear();
   }
 
-  #follow(keeper: PeerId, shelf: string, isInside: boolean): void {
+  #follow(keeper: PeerId, storeId: string, isInside: boolean): void {
     const { our, keepers, members, runEvent } = this.#port;
-    this.#followed.get(shelf)?.();
-    if (isInside) this.#inside.add(shelf);
+    this.#followed.get(storeId)?.();
+    if (isInside) this.#inside.add(storeId);
     if (keeper === our) {
-      this.#lent = shelf;
+      this.#lent = storeId;
       this.membersChanged();
     }
-    const end = (isInside ? members : keepers).follow(keeper, shelf, {
-      linked: () => runEvent((keeperSync) => keeperSync.linked(shelf)),
+    const end = (isInside ? members : keepers).follow(keeper, storeId, {
+      linked: () => runEvent((keeperSync) => keeperSync.linked(storeId)),
       receivedState: (state) => {
         if (state.addresses !== undefined) this.#port.introduced(keeper, state.addresses);
-        runEvent((keeperSync, nowMs) => keeperSync.receivedState(shelf, state, nowMs));
+        runEvent((keeperSync, nowMs) => keeperSync.receivedState(storeId, state, nowMs));
       },
       lost: () => {
         // The open requests for this store will never be answered.
-        for (const [endOne, on] of this.#asked) if (on.shelf === shelf && this.#asked.delete(endOne)) endOne();
-        runEvent((keeperSync) => keeperSync.lost(shelf));
+        for (const [endOne, on] of this.#asked) if (on.storeId === storeId && this.#asked.delete(endOne)) endOne();
+        runEvent((keeperSync) => keeperSync.lost(storeId));
       },
-      refused: () => runEvent((keeperSync) => keeperSync.refused(shelf)),
+      refused: () => runEvent((keeperSync) => keeperSync.refused(storeId)),
     });
-    this.#followed.set(shelf, () => {
+    this.#followed.set(storeId, () => {
       end();
       if (keeper !== our) return;
       this.#lent = undefined;
-      members.takeBack(shelf);
+      members.takeBack(storeId);
     });
   }
 
   /** Sends a request, and cancels the chain's previous one, whose late answer would be taken for the new one's. */
-  #ask(shelf: string, chain: string, begin: (done: () => void) => () => void): void {
+  #ask(storeId: string, chain: string, begin: (done: () => void) => () => void): void {
     for (const [endOne, on] of this.#asked)
-      if (on.shelf === shelf && on.chain === chain && this.#asked.delete(endOne)) endOne();
+      if (on.storeId === storeId && on.chain === chain && this.#asked.delete(endOne)) endOne();
     const end = begin(() => void this.#asked.delete(end));
-    this.#asked.set(end, { shelf, chain });
+    this.#asked.set(end, { storeId, chain });
   }
 }

@@ -34,7 +34,7 @@ interface ItemRange {
 
 /** Runs a redaction. The promise never settles if the link is lost during a read. */
 export async function redact(links: Links, our: PeerId, job: Redaction): Promise<Redacted> {
-  const { keeper, shelf } = job;
+  const { keeper, shelf: storeId } = job;
   const chain = chainWith(job.key);
   const stretch = await readRange(links, our, job);
   let { bytes } = stretch;
@@ -46,7 +46,7 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
     // An evicted or interrupted delta cannot be parsed, so all of its bytes are zeroed.
     const after = isWhole ? blanked(before, new Set(job.ids)) : new Uint8Array(before.length);
     for (const { number, salt, tip, item } of changedIn(parts, after)) {
-      const replacement = { shelf, chain: chain.id, number, salt, item: sealOwn(chain, our, { item, tip }) };
+      const replacement = { shelf: storeId, chain: chain.id, number, salt, item: sealOwn(chain, our, { item, tip }) };
       bytes += item.length;
       const refused = await new Promise((resolve) => links.poke(keeper, REPLACE, replacement, resolve));
       if (refused !== undefined) return { result: refused === 'forbidden' ? 'unsupported' : 'failed', bytes };
@@ -56,14 +56,14 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
 }
 
 async function readRange(links: Links, our: PeerId, job: Redaction): Promise<ItemRange> {
-  const { keeper, shelf, key, from, to } = job;
+  const { keeper, shelf: storeId, key, from, to } = job;
   const chain = chainWith(key);
   const deltas = new Map<number, Part[]>();
   let [last, bytes] = [from - 1, 0];
   while (last < to) {
     const after = last;
     const [items, end] = await new Promise<readonly [readonly Uint8Array[], number]>((resolve) =>
-      links.read(keeper, shelf, chain.id, after, (...answer) => resolve(answer)),
+      links.read(keeper, storeId, chain.id, after, (...answer) => resolve(answer)),
     );
     for (const [i, sealed] of items.entries()) {
       bytes += sealed.length;

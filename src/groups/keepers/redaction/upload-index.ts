@@ -187,10 +187,10 @@ export class Uploads {
     this.#set(key, isGone ? undefined : { ...span, ids: span.ids.filter((id) => !done.has(id)) });
   }
 
-  #note({ keeper, shelf, chain, number, parts, delta }: Upload): void {
+  #note({ keeper, shelf: storeId, chain, number, parts, delta }: Upload): void {
     const entries = erasableIn(delta);
     if (entries.length === 0) return;
-    const key = keyOf(shelf, number);
+    const key = keyOf(storeId, number);
     const { from = number, lastFirst = 0, to = 0, ids = [], ...known } = this.#spans.get(key) ?? { authors: {} };
     const authors: Record<string, readonly [number, number]> = { ...known.authors };
     for (const entry of entries) {
@@ -199,7 +199,7 @@ export class Uploads {
     }
     this.#set(key, {
       keeper,
-      shelf,
+      shelf: storeId,
       key: chain.key,
       from: Math.min(from, number),
       lastFirst: Math.max(lastFirst, number),
@@ -248,6 +248,6 @@ export class Uploads {
  * The database key of the upload index's entry that covers a delta.
  * @param number the number of the chain item with which the delta begins
  */
-function keyOf(shelf: string, number: number): string {
-  return `${SPANS}${shelf}/${Math.floor(number / SPAN_ITEMS)}`;
+function keyOf(storeId: string, number: number): string {
+  return `${SPANS}${storeId}/${Math.floor(number / SPAN_ITEMS)}`;
 }

@@ -46,7 +46,7 @@ export interface KeeperPort {
   /** All devices of the person who owns the device `friend`. They share one quota. */
   devicesOf?(friend: PeerId): readonly PeerId[];
   /** Whether this peer may use the store. By default, any peer that knows its id may. */
-  mayUse?(peer: PeerId, shelf: string): boolean;
+  mayUse?(peer: PeerId, storeId: string): boolean;
   /** The name and the addresses that the keeper reveals to friends. */
   about?(): Pick<KeeperStoreState, 'name' | 'addresses'>;
   readonly limits?: Partial<KeeperStoreLimits>;
@@ -55,14 +55,14 @@ export interface KeeperPort {
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   maxBytes: 32 * 2 ** 20,
-  maxShelves: 1_000,
+  maxStores: 1_000,
   // A store's state, which lists all its chains, must fit one payload.
   maxChains: 512,
   unusedMs: UNUSED_STORE_MS,
   replacedMs: DAY_MS,
 });
 /** With these limits, mailboxes take at most 16 MiB, and usually a tenth of that. */
-const MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096 };
+const MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: 64, maxItems: 4_096 };
 
 const ID = /^[0-9a-f]{32}$/;
 const id = z.string().check(z.regex(ID));
@@ -197,7 +197,7 @@ class Keeper {
         const given = numbers.safeParse(data).data;
         if (given === undefined) return refuse('bad-form');
         const taken = this.#mailboxes.take(bowl.src, given);
-        if (taken.length > 0) keepNewest(this.#readers.add(bowl.src), MAILBOX_LIMITS.maxLetters);
+        if (taken.length > 0) keepNewest(this.#readers.add(bowl.src), MAILBOX_LIMITS.maxItems);
         await this.#write(taken);
         return [];
       }
@@ -237,10 +237,10 @@ class Keeper {
 
   /** Replaces an item for its uploader. The length stays the same, so no quota changes. */
   async #replace(
-    { shelf, chain, number, salt, item }: Replacement,
+    { shelf: storeId, chain, number, salt, item }: Replacement,
     { src }: Bowl,
   ): Promise<Effect | readonly Effect[]> {
-    const key = `item/${shelf}/${chain}/${number}`;
+    const key = `item/${storeId}/${chain}/${number}`;
     const [before] = await this.#port.disk.read([key]);
     if (!isBytes(before) || !isUploadedBy(before, src, salt)) return refuse('not-yours');
     if (item.length !== before.length) return refuse('bad-form');
@@ -249,16 +249,16 @@ class Keeper {
     return [];
   }
 
-  async #post({ to, bytes, shelf }: Post, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
-    if (!this.#port.isFriend(src) && !this.#stores.has(shelf) && !this.#readers.has(src)) return refuse('forbidden');
-    const { letter, changes } = this.#mailboxes.post(src, to, bytes, now);
+  async #post({ to, bytes, shelf: storeId }: Post, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
+    if (!this.#port.isFriend(src) && !this.#stores.has(storeId) && !this.#readers.has(src)) return refuse('forbidden');
+    const { item, changes } = this.#mailboxes.post(src, to, bytes, now);
     await this.#write(changes);
-    return fact([`/letters/${to}`], 'letter', received(letter));
+    return fact([`/letters/${to}`], 'letter', received(item));
   }
 
-  async #itemsAfter(shelf: string, chain: string, number: number): Promise<readonly Effect[]> {
-    const found = this.#stores.after(shelf, chain, number);
-    const items = await this.#port.disk.read(found.map((each) => `item/${shelf}/${chain}/${each}`));
+  async #itemsAfter(storeId: string, chain: string, number: number): Promise<readonly Effect[]> {
+    const found = this.#stores.after(storeId, chain, number);
+    const items = await this.#port.disk.read(found.map((each) => `item/${storeId}/${chain}/${each}`));
     return [
       ...items.flatMap((item) => (item === undefined ? [] : fact([], 'item', item))),
       fact([], 'end', found.at(-1) ?? number),
@@ -267,11 +267,11 @@ class Keeper {
 
   async #done({ changes, updates: news }: KeeperOutcome): Promise<readonly Effect[]> {
     await this.#write(changes);
-    return news.map(({ shelf, state }) => fact([`/shelf/${shelf}`], 'shelf', state));
+    return news.map(({ storeId, state }) => fact([`/shelf/${storeId}`], 'shelf', state));
   }
 
-  #mayUse(peer: PeerId, shelf: string): boolean {
-    return this.#port.mayUse?.(peer, shelf) ?? true;
+  #mayUse(peer: PeerId, storeId: string): boolean {
+    return this.#port.mayUse?.(peer, storeId) ?? true;
   }
 
   /** @param purges whether to purge the remains of deleted items from the database's files, if there are any */

@@ -23,7 +23,7 @@ export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'a
 /** The keeper agent that hosts stores for the members of this node's own groups. */
 export function keeperForMembers(store: Store, stores: Pick<MemberStores, 'mayUse'>): Agent {
   const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
-  return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, shelf) => stores.mayUse(peer, shelf) });
+  return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, storeId) => stores.mayUse(peer, storeId) });
 }
 
 export function keeperDisk(store: Pick<Store, 'readAgent' | 'readValues' | 'append'>, name: string = KEPT): KeeperDisk {

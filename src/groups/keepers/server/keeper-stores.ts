@@ -17,7 +17,7 @@ export interface KeeperStoreLimits {
    * The most stores. Past it, the friend with the most loses the oldest file. If no file or empty store can be evicted,
    * a new store is refused.
    */
-  readonly maxShelves: number;
+  readonly maxStores: number;
   /** The most chains in one store. */
   readonly maxChains: number;
   /** A store that is unused for this long is deleted, in ms. */
@@ -43,7 +43,7 @@ export interface KeeperRecord extends KeeperWrite {
 /** The effects of a request: writes for the disk, and then updates for the stores' subscribers. */
 export interface KeeperOutcome {
   readonly changes: readonly KeeperWrite[];
-  readonly updates: readonly { readonly shelf: string; readonly state: KeeperStoreState }[];
+  readonly updates: readonly { readonly storeId: string; readonly state: KeeperStoreState }[];
 }
 
 type PersonOf = (device: string) => string;
@@ -197,7 +197,7 @@ export class KeeperStores {
     const refusal = this.#refusalOf(known, before, put.after);
     if (refusal !== undefined) return refusal;
     this.#changes = [...this.use(put.shelf, nowMs)];
-    if (known === undefined && this.#stores.size >= this.#limits.maxShelves && !this.#freeStore()) return 'full';
+    if (known === undefined && this.#stores.size >= this.#limits.maxStores && !this.#freeStore()) return 'full';
     const store = known ?? this.#add(put.shelf, [by, nowMs, false]);
     if (known === undefined) this.#changes.push(saved(store));
     else if (store.by !== by) this.#give(store, by);
@@ -220,7 +220,7 @@ export class KeeperStores {
     const store = this.#stores.get(id);
     if (store === undefined || store.isClosed) return { changes: [], updates: [] };
     store.isClosed = true;
-    return { changes: [saved(store)], updates: [{ shelf: id, state: { isClosed: true, chains: {} } }] };
+    return { changes: [saved(store)], updates: [{ storeId: id, state: { isClosed: true, chains: {} } }] };
   }
 
   /** Deletes an encrypted store with all its chains. @returns the writes for the disk */
@@ -309,20 +309,20 @@ export class KeeperStores {
   #makeRoom(): void {
     const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
     const stores = [...this.#stores.values()].filter(({ by }) => this.#personOf(by) === most);
-    const all = stores.flatMap((store) => [...store.chains.values()].map((chain) => ({ shelf: store, chain })));
+    const all = stores.flatMap((store) => [...store.chains.values()].map((chain) => ({ store, chain })));
     if (all.length === 0) return this.#remove(stores[0]!);
     const chains = ofLargestOwner(
       all,
       ({ chain }) => this.#personOf(chain.by),
       ({ chain }) => bytesOf(chain),
     );
-    const file = oldestFile(chains.map(({ shelf }) => shelf));
+    const file = oldestFile(chains.map(({ store }) => store));
     if (file !== undefined) return this.#dropFile(file);
-    const closed = chains.filter(({ shelf }) => shelf.isClosed);
-    const { shelf, chain } = maxBy(closed.length > 0 ? closed : chains, (one) => bytesOf(one.chain))!;
+    const closed = chains.filter(({ store }) => store.isClosed);
+    const { store, chain } = maxBy(closed.length > 0 ? closed : chains, (one) => bytesOf(one.chain))!;
     const [oldest] = chain.items.keys();
-    if (oldest === undefined) this.#end(shelf, chain);
-    else this.#drop(shelf, chain, oldest);
+    if (oldest === undefined) this.#end(store, chain);
+    else this.#drop(store, chain, oldest);
   }
 
   /** Evicts a whole file. Its store stays, closed and empty, so that its uploader does not put it again. */
@@ -354,7 +354,7 @@ export class KeeperStores {
     const stores = new Set(this.#changed.values());
     const updates = [...stores].map((store) => {
       const chains = [...this.#changed].flatMap(([chain, { id }]) => (id === store.id ? [chain] : []));
-      return { shelf: store.id, state: { isClosed: store.isClosed, chains: statesOf(chains) } };
+      return { storeId: store.id, state: { isClosed: store.isClosed, chains: statesOf(chains) } };
     });
     this.#changed.clear();
     return updates;

@@ -1,6 +1,6 @@
 /**
  * A keeper's mailboxes: small sealed boxes that wait for one device, which deletes them once it has read them.
- * docs/protocol/letters.md specifies them. Sans-I/O.
+ * docs/protocol/sealed-boxes.md specifies them. Sans-I/O.
  *
  * Items do not expire, since a device may return after years. Counts bound them instead: the sender with the most items
  * loses one, so no sender can push out those of others. The evicted item is that sender's oldest one for the recipient
@@ -16,7 +16,7 @@ export interface MailboxLimits {
   /** The most items for one recipient. */
   readonly maxWaiting: number;
   /** The most items in all mailboxes together. */
-  readonly maxLetters: number;
+  readonly maxItems: number;
 }
 
 export interface StoredMailboxItem {
@@ -50,8 +50,8 @@ export class Mailboxes {
     to: PeerId,
     bytes: Uint8Array,
     nowMs: number,
-  ): { readonly letter: StoredMailboxItem; readonly changes: readonly KeeperWrite[] } {
-    const { maxWritten, maxWaiting, maxLetters } = this.#limits;
+  ): { readonly item: StoredMailboxItem; readonly changes: readonly KeeperWrite[] } {
+    const { maxWritten, maxWaiting, maxItems } = this.#limits;
     this.#last = Math.max(this.#last + 1, nowMs);
     const item: StoredMailboxItem = { number: this.#last, to, by, atMs: nowMs, bytes };
     this.#items.set(item.number, item);
@@ -60,8 +60,8 @@ export class Mailboxes {
     if (written.length > maxWritten) changes.push(this.#drop(surplus(written)));
     const waiting = this.for(to);
     if (waiting.length > maxWaiting) changes.push(this.#drop(surplus(waiting)));
-    if (this.#items.size > maxLetters) changes.push(this.#drop(surplus([...this.#items.values()])));
-    return { letter: item, changes };
+    if (this.#items.size > maxItems) changes.push(this.#drop(surplus([...this.#items.values()])));
+    return { item, changes };
   }
 
   /** Deletes the items that a recipient has read. Numbers of items in other mailboxes are ignored. */

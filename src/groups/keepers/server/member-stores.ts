@@ -35,22 +35,22 @@ export class MemberStores extends KeeperStoreClient {
    * Lets a group's members use the encrypted store that this device hosts for them. Call it again when the members have
    * changed.
    */
-  lend(shelf: string, isMember: (peer: PeerId) => boolean): void {
-    this.#lent.set(shelf, isMember);
-    this.peers.reconsider(this.topic, [`/shelf/${shelf}`]);
+  lend(storeId: string, isMember: (peer: PeerId) => boolean): void {
+    this.#lent.set(storeId, isMember);
+    this.peers.reconsider(this.topic, [`/shelf/${storeId}`]);
   }
 
-  takeBack(shelf: string): void {
-    this.#lent.delete(shelf);
+  takeBack(storeId: string): void {
+    this.#lent.delete(storeId);
   }
 
-  mayUse(peer: PeerId, shelf: string): boolean {
-    return peer === this.#our || this.#lent.get(shelf)?.(peer) === true;
+  mayUse(peer: PeerId, storeId: string): boolean {
+    return peer === this.#our || this.#lent.get(storeId)?.(peer) === true;
   }
 
   /** Deletes an encrypted store that this device hosts for members, as when it leaves the group. */
-  drop(shelf: string): void {
-    this.#own.poke(MEMBERS, DROP, shelf).catch(() => undefined);
+  drop(storeId: string): void {
+    this.#own.poke(MEMBERS, DROP, storeId).catch(() => undefined);
   }
 }
 

@@ -28,7 +28,7 @@ export function translated(roster: V1Roster, statements: Iterable<SignedStatemen
     ...statements,
   ];
   const byId = new Map(all.map((one) => [one.id, one]));
-  const byPlace = groupBy(all, ({ statement }) => statement.place);
+  const byGrant = groupBy(all, ({ statement }) => statement.place);
   /**
    * Translates one id in a removal's `keeps`, the list of the removed device's statements that stay valid. In v3 a
    * removal also ends the link keys that its target granted. So if the id is the grant of a link key, the statements
@@ -38,11 +38,11 @@ export function translated(roster: V1Roster, statements: Iterable<SignedStatemen
     const one = byId.get(id);
     if (one === undefined) return [id];
     const isKey = isAdd(one) && one.statement.isKey === true;
-    return [one, ...((isKey && byPlace.get(id)) || [])].flatMap(idsOf);
+    return [one, ...((isKey && byGrant.get(id)) || [])].flatMap(idsOf);
   };
   return all.flatMap((one): readonly SignedStatement[] => {
     if (isRemoval(one)) return partsOf(one, one.statement.keeps.flatMap(withDependents));
-    return isAdd(one) ? [grantOf(one), ...impliedAgreement(one, byPlace.get(one.id) ?? [])] : [one];
+    return isAdd(one) ? [grantOf(one), ...impliedAgreement(one, byGrant.get(one.id) ?? [])] : [one];
   });
 }
 
@@ -71,9 +71,16 @@ function grantOf(add: SignedStatement<Add>): SignedStatement {
 
 /** Splits a removal into one for each grant: a v3 removal ends one grant, and needs the authority for that one. */
 function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): readonly SignedStatement<Removal>[] {
-  const { place, count, device, upTo } = removal.statement;
+  const { place: grantId, count, device, upTo } = removal.statement;
   const [ends, ids] = [endsOf(removal), idsOf(removal)];
-  const shared = { type: 'remove', place, count, keeps: [...kept, ...ids], upTo, knew: ends.length - 1 } as const;
+  const shared = {
+    type: 'remove',
+    place: grantId,
+    count,
+    keeps: [...kept, ...ids],
+    upTo,
+    knew: ends.length - 1,
+  } as const;
   return ends.map((grant, i) => ({
     ...removal,
     id: ids[i]!,

@@ -118,8 +118,8 @@ function claimsOf(
     .map((grant) => ({ grant, all: index.at(grant.add, grant.device) }))
     .sort((a, b) => a.grant.since - b.grant.since || (a.grant.add < b.grant.add ? -1 : 1));
   const above = new Set(devices.flatMap(({ add }) => index.removalsOf(add).filter(({ id }) => counted.has(id))));
-  const isConfirmed = (place: string): boolean =>
-    [...above].some(({ statement }) => statement.type === 'remove' && statement.ends.includes(place));
+  const isConfirmed = (grantId: string): boolean =>
+    [...above].some(({ statement }) => statement.type === 'remove' && statement.ends.includes(grantId));
   const excludedBy = (removal: SignedStatement): ReadonlySet<string> => {
     const { id, statement } = removal;
     if (statement.type !== 'remove') return NONE;

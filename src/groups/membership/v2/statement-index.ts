@@ -8,7 +8,7 @@ import type { Add, Removal, SignedStatement } from '../statement-types.ts';
 
 export class StatementIndex {
   readonly #all: ReadonlyMap<string, SignedStatement>;
-  readonly #byPlace = new Map<string, SignedStatement[]>();
+  readonly #byGrant = new Map<string, SignedStatement[]>();
   readonly #removals = new Map<string, SignedStatement<Removal>[]>();
   readonly #found = new Map<string, readonly SignedStatement[]>();
   readonly #overruling = new Map<string, readonly SignedStatement<Removal>[]>();
@@ -20,10 +20,10 @@ export class StatementIndex {
       const add = this.#addOf(statement.place);
       const device = statement.place === CREATION ? creator : add?.device;
       if (by !== device || (add?.isOwn === true && statement.count <= add.count)) continue;
-      listAt(this.#byPlace, statement.place).push(one);
+      listAt(this.#byGrant, statement.place).push(one);
       if (statement.type === 'remove')
-        for (const place of new Set(statement.ends))
-          listAt(this.#removals, place).push(one as SignedStatement<Removal>);
+        for (const grantId of new Set(statement.ends))
+          listAt(this.#removals, grantId).push(one as SignedStatement<Removal>);
     }
   }
 
@@ -35,7 +35,7 @@ export class StatementIndex {
     return (
       statement.type === 'add' &&
       statement.isOwn &&
-      (this.#byPlace.get(id) ?? []).some((one) => one.statement.type === 'agree')
+      (this.#byGrant.get(id) ?? []).some((one) => one.statement.type === 'agree')
     );
   }
 
@@ -43,14 +43,14 @@ export class StatementIndex {
    * The removals of a grant by its own person and by that person's direct and indirect inviters, the highest authority
    * first.
    */
-  removalsOf(place: string): readonly SignedStatement<Removal>[] {
-    return once(this.#overruling, place, () => this.#removalsOf(place));
+  removalsOf(grantId: string): readonly SignedStatement<Removal>[] {
+    return once(this.#overruling, grantId, () => this.#removalsOf(grantId));
   }
 
-  #removalsOf(place: string): readonly SignedStatement<Removal>[] {
-    const people = this.#above(place);
+  #removalsOf(grantId: string): readonly SignedStatement<Removal>[] {
+    const people = this.#above(grantId);
     const rank = (one: SignedStatement): number => people.indexOf(this.#personAt(one.statement.place));
-    return [...(this.#removals.get(place) ?? [])]
+    return [...(this.#removals.get(grantId) ?? [])]
       .filter((one) => rank(one) >= 0)
       .sort((a, b) => rank(b) - rank(a) || this.#since(a) - this.#since(b) || byAge(a, b));
   }
@@ -59,15 +59,15 @@ export class StatementIndex {
    * The statements signed under a grant, limited to the quota of each type. Those that another device's removal
    * declares still valid get the quota first.
    */
-  at(place: string, device: PeerId): readonly SignedStatement[] {
-    return once(this.#found, place, () => this.#at(place, device));
+  at(grantId: string, device: PeerId): readonly SignedStatement[] {
+    return once(this.#found, grantId, () => this.#at(grantId, device));
   }
 
-  #at(place: string, device: PeerId): readonly SignedStatement[] {
-    const statements = this.#byPlace.get(place) ?? [];
-    const kept = this.removalsOf(place).flatMap(({ by, statement }) => (by === device ? [] : statement.keeps));
-    const ofPlace = new Map(statements.map((one) => [one.id, one]));
-    const first = [...new Set(kept)].flatMap((id) => ofPlace.get(id) ?? []);
+  #at(grantId: string, device: PeerId): readonly SignedStatement[] {
+    const statements = this.#byGrant.get(grantId) ?? [];
+    const kept = this.removalsOf(grantId).flatMap(({ by, statement }) => (by === device ? [] : statement.keeps));
+    const ofGrant = new Map(statements.map((one) => [one.id, one]));
+    const first = [...new Set(kept)].flatMap((id) => ofGrant.get(id) ?? []);
     const isLasting = ({ statement: { type } }: SignedStatement): boolean =>
       type === 'add' || type === 'remove' || type === 'agree';
     const left = new Map(Object.entries(QUOTAS));
@@ -83,27 +83,27 @@ export class StatementIndex {
    * The seniority of a statement's author among the devices of its person: the Lamport timestamp of the `add` that
    * admitted it, or 0 for the person's first device.
    */
-  #since({ statement: { place } }: SignedStatement): number {
-    const add = this.#all.get(place);
+  #since({ statement: { place: grantId } }: SignedStatement): number {
+    const add = this.#all.get(grantId);
     return add !== undefined && this.isOwn(add) ? add.statement.count : 0;
   }
 
-  #addOf(place: string): Add | undefined {
-    const statement = this.#all.get(place)?.statement;
+  #addOf(grantId: string): Add | undefined {
+    const statement = this.#all.get(grantId)?.statement;
     return statement?.type === 'add' ? statement : undefined;
   }
 
   /** The id of the first grant of the person who holds this grant. */
-  #personAt(place: string): string {
-    let first = place;
+  #personAt(grantId: string): string {
+    let first = grantId;
     for (let add = this.#all.get(first); add !== undefined && this.isOwn(add); add = this.#all.get(first))
       first = add.statement.place;
     return first;
   }
 
   /** The person who holds this grant, their inviter, and so on up to the creator. */
-  #above(place: string): readonly string[] {
-    const people = [this.#personAt(place)];
+  #above(grantId: string): readonly string[] {
+    const people = [this.#personAt(grantId)];
     for (let add = this.#addOf(people[0]!); add !== undefined; add = this.#addOf(people.at(-1)!))
       people.push(this.#personAt(add.place));
     return people;

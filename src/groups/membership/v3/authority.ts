@@ -39,7 +39,7 @@ export class Authority {
 
   allows(signed: SignedStatement): boolean {
     const { statement } = signed;
-    const grant = this.#tree.placeOf(signed);
+    const grant = this.#tree.authorGrantOf(signed);
     const { person } = grant;
     if (statement.type === 'add') return this.#allowsAdd(signed as SignedStatement<Add>, grant);
     if (statement.type === 'remove') return this.#allowsRemoval(statement, person);

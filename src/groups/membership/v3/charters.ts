@@ -34,7 +34,7 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
         if (one) keeps.add(one.id);
   };
   const keep = (signed: SignedStatement): void => {
-    keepLine(tree.placeOf(signed));
+    keepLine(tree.authorGrantOf(signed));
     keeps.add(signed.id);
   };
   for (const officer of [terms.owner, ...terms.admins]) keepLine(officer);

@@ -142,14 +142,14 @@ export class V3State implements MembershipState {
       (one): one is SignedStatement<Charter> =>
         one.statement.type === 'charter' &&
         one.statement.reign === authority.terms.reign &&
-        tree.placeOf(one).person === authority.terms.owner,
+        tree.authorGrantOf(one).person === authority.terms.owner,
     );
     const isReplaced = ({ id }: SignedStatement): boolean =>
       charters.some(({ statement }) => statement.replaces.includes(id));
     const live = charters.filter((one) => !isReplaced(one)).map(({ statement }) => statement);
     const kept = live
       .flatMap(({ keeps }) => keeps.flatMap((id) => tree.statements.get(id) ?? []))
-      .flatMap((one) => (tree.placeOf(one).person === authority.terms.owner ? [] : one.id));
+      .flatMap((one) => (tree.authorGrantOf(one).person === authority.terms.owner ? [] : one.id));
     const pins = kept.length === 0 ? [] : tree.pinnedBy([...this.counted.keys(), ...kept]);
     const voids = live.flatMap((charter) => charter.voids);
     this.#pin(pins, voids);
@@ -177,10 +177,10 @@ export class V3State implements MembershipState {
     const candidates = this.#candidatesOf(person);
     const stands = standingOf(tree, candidates);
     let claims = 0;
-    for (const [place, said] of candidates) {
+    for (const [grantId, said] of candidates) {
       const standing = said.filter(({ id }) => stands.has(id));
       const retained = retainedOf(tree, standing);
-      for (const one of this.exists(tree.grants.get(place)!) ? standing : []) {
+      for (const one of this.exists(tree.grants.get(grantId)!) ? standing : []) {
         const isClaim = kindOf(tree, one) === 'claim';
         if (!retained.has(one) || (isClaim && claims >= MAX_CLAIMS)) this.#discarded.add(one.id);
         else if (one.statement.type !== 'add' || this.#adds < MAX_GRANTS) {
@@ -240,7 +240,7 @@ export class V3State implements MembershipState {
     const backed = [...counted.values()].flatMap((one) => {
       const { id, statement } = one;
       const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;
-      return named === undefined || named === CREATION || !this.isOpen(tree.placeOf(one)) ? [] : named;
+      return named === undefined || named === CREATION || !this.isOpen(tree.authorGrantOf(one)) ? [] : named;
     });
     return [...new Set(backed)]
       .filter((id) => !pinned.has(id) && !voids.has(id))

@@ -79,7 +79,7 @@ export class GrantTree {
   }
 
   /** The grant under which a statement was signed. The statement must be one of {@link statements}. */
-  placeOf({ statement }: SignedStatement): GrantNode {
+  authorGrantOf({ statement }: SignedStatement): GrantNode {
     return this.grants.get(statement.place)!;
   }
 

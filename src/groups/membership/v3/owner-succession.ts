@@ -47,7 +47,7 @@ function handoverIn({ counted, tree, voids, authority: { terms } }: V3State): Si
       one.statement.type === 'succession' &&
       !voids.has(one.id) &&
       one.statement.reign === terms.reign &&
-      tree.placeOf(one).person === terms.owner &&
+      tree.authorGrantOf(one).person === terms.owner &&
       pinsOf(tree, one) !== undefined,
   );
   return handovers.sort(byAge)[0];

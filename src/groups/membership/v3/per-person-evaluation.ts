@@ -37,7 +37,7 @@ export function isRemoval(signed: SignedStatement): signed is SignedStatement<Re
 export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
   const { statement } = signed;
   if (statement.type === 'add') return statement.isOwn ? 'claim' : 'add';
-  const isGoodbye = statement.type === 'remove' && tree.targetsOf(statement).includes(tree.placeOf(signed));
+  const isGoodbye = statement.type === 'remove' && tree.targetsOf(statement).includes(tree.authorGrantOf(signed));
   return isGoodbye ? 'goodbye' : statement.type;
 }
 
@@ -55,7 +55,7 @@ export function standingOf(
     ...said.filter((one) => !isRemoval(one)),
   ]);
   const ids = new Set(all.map(({ id }) => id));
-  const goodbyes = all.filter((one) => tree.placeOf(one).isKey && kindOf(tree, one) === 'goodbye');
+  const goodbyes = all.filter((one) => tree.authorGrantOf(one).isKey && kindOf(tree, one) === 'goodbye');
   // A link key signs one goodbye after it has admitted somebody. Two goodbyes show that two people have used the key,
   // so only the goodbyes count, and neither person gets in. A link key has no other devices, so all these goodbyes are
   // under one grant.
@@ -67,8 +67,8 @@ export function standingOf(
     return cut.filter(({ id }) => !spared.has(id)).map(({ id }) => id);
   };
   const claims = all.map((one): Claim => {
-    const { place } = one.statement;
-    return { id: one.id, ...(ids.has(place) && { needs: place }), excludes: new Set(attackedBy(one)) };
+    const { place: grantId } = one.statement;
+    return { id: one.id, ...(ids.has(grantId) && { needs: grantId }), excludes: new Set(attackedBy(one)) };
   });
   return claims.every(({ excludes }) => excludes.size === 0) ? ids : resolveConflicts(claims, firstOfCircle);
 }

@@ -115,10 +115,11 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   *#each(next: () => Statement | undefined): Iterable<object> {
     for (let statement = next(); statement !== undefined; statement = next()) {
       yield bodyFor(statement);
-      const { place, count } = statement;
+      const { place: grantId, count } = statement;
       const { tree, counted } = this.roster.result;
       if (
-        tree.grants.get(place)?.statements.some((one) => one.statement.count === count && counted.has(one.id)) !== true
+        tree.grants.get(grantId)?.statements.some((one) => one.statement.count === count && counted.has(one.id)) !==
+        true
       )
         return;
     }

@@ -49,7 +49,8 @@ export class V3RoleView implements Roles {
       const { id, by, statement } = one;
       const owner = tree.claimedBy(tree.grants.get(statement.owner)!).find((grant) => this.#state.isOpen(grant));
       const isRival =
-        followed?.statement.reign === statement.reign && tree.placeOf(followed).person === tree.placeOf(one).person;
+        followed?.statement.reign === statement.reign &&
+        tree.authorGrantOf(followed).person === tree.authorGrantOf(one).person;
       return owner === undefined ? [] : { id, by, owner: owner.device, isRival };
     });
   }

@@ -76,11 +76,11 @@ export class V3Roster extends BaseRoster<V3State> {
     const { state } = this;
     const awaited = this.#awaitedForgets;
     const isWithheld = ({ add }: EvaluatedGrant): boolean => {
-      const { isOwn = true, place = '', count = 0 } = state.tree.grants.get(add)!.add?.statement ?? {};
-      return !isOwn && count < (awaited.get(place) ?? 0);
+      const { isOwn = true, place: grantId = '', count = 0 } = state.tree.grants.get(add)!.add?.statement ?? {};
+      return !isOwn && count < (awaited.get(grantId) ?? 0);
     };
     const isRefused = (one: SignedStatement): boolean =>
-      one.statement.type === 'add' && !state.counted.has(one.id) && state.isOpen(state.tree.placeOf(one));
+      one.statement.type === 'add' && !state.counted.has(one.id) && state.isOpen(state.tree.authorGrantOf(one));
     const refused = this.statements.filter(isRefused).map(({ id }) => id);
     const hasAuthority = (one: SignedStatement): boolean => !state.voids.has(one.id) && state.authority.allows(one);
     const isInOurReign = ({ by }: SignedStatement): boolean =>
@@ -99,7 +99,7 @@ export class V3Roster extends BaseRoster<V3State> {
    */
   get #forgets(): ReadonlyMap<string, number> {
     const all = this.statements.filter(({ statement }) => statement.type === 'forget');
-    return new Map(all.map(({ statement: { place, count } }) => [place, count]));
+    return new Map(all.map(({ statement: { place: grantId, count } }) => [grantId, count]));
   }
 
   /**
@@ -109,7 +109,7 @@ export class V3Roster extends BaseRoster<V3State> {
   get #awaitedForgets(): ReadonlyMap<string, number> {
     const known = this.#forgets;
     const named = this.current.flatMap(({ statement }) => [...(statement.forgot ?? [])]);
-    return new Map(named.filter(([place, count]) => count > (known.get(place) ?? 0)).sort((a, b) => a[1] - b[1]));
+    return new Map(named.filter(([grantId, count]) => count > (known.get(grantId) ?? 0)).sort((a, b) => a[1] - b[1]));
   }
 
   /**
@@ -135,16 +135,16 @@ export class V3Roster extends BaseRoster<V3State> {
    * The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. The timestamp exceeds those of
    * the device and its person, since garbage collection and the quotas choose statements by their age.
    */
-  override origin(by: PeerId, place: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
+  override origin(by: PeerId, grantId: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
     const { tree } = this.state;
-    const siblings = tree.people.get(tree.grants.get(place)!.person)!;
+    const siblings = tree.people.get(tree.grants.get(grantId)!.person)!;
     const counts = [...tree.grantsOf(by), ...siblings]
       .flatMap(({ statements }) =>
         statements.filter((one) => one.by === by || one.statement.count < MAX_SIBLING_COUNT).slice(-1),
       )
       .map(({ statement }) => statement.count);
-    const { isOwn = false, count = 0 } = tree.grants.get(place)?.add?.statement ?? {};
-    return { place, count: Math.max(isOwn ? count : 0, ...counts) + 1 };
+    const { isOwn = false, count = 0 } = tree.grants.get(grantId)?.add?.statement ?? {};
+    return { place: grantId, count: Math.max(isOwn ? count : 0, ...counts) + 1 };
   }
 
   #left(by: PeerId, kind: 'add' | 'claim' | 'remove'): number {
@@ -211,8 +211,8 @@ export class V3Roster extends BaseRoster<V3State> {
     const isWhole = unseen.length === 0 && isLast && all.every(({ device }) => devices.has(device));
     const from = isWhole ? this.#authorityOver(by, grant.claimant) : undefined;
     if (from !== undefined) return this.#removal(from, grant.claimant, true, devices, []);
-    const place = grant.device === by ? grant : this.#authorityOver(by, grant);
-    return place && this.#removal(place, grant, false, devices, unseen);
+    const signingGrant = grant.device === by ? grant : this.#authorityOver(by, grant);
+    return signingGrant && this.#removal(signingGrant, grant, false, devices, unseen);
   }
 
   #removal(
@@ -274,7 +274,7 @@ export class V3Roster extends BaseRoster<V3State> {
     for (const { add, ends } of grants) {
       const grant = tree.grants.get(add)!;
       const isFinal = (end: SignedStatement): boolean =>
-        tree.placeOf(end).person !== grant.person || isSenior(tree.placeOf(end), grant);
+        tree.authorGrantOf(end).person !== grant.person || isSenior(tree.authorGrantOf(end), grant);
       if (our === undefined || ends.length === 0 || ends.some(isFinal)) continue;
       const inviter = grant.person.parent?.line.find(({ isKey }) => !isKey)?.person;
       const confirmer = inviter !== undefined && authority.mayEnd(inviter, grant) ? inviter : authority.terms.owner;
@@ -324,12 +324,12 @@ export class V3Roster extends BaseRoster<V3State> {
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
-    const place = this.signingGrantOf(by);
-    const out = this.access.outFor(place);
+    const signingGrant = this.signingGrantOf(by);
+    const out = this.access.outFor(signingGrant);
     // A `secret` statement announces the garbage collections (`forget`) that its author has heard of, and members
     // withhold the key from grants that a missing one may have dropped. Missing ones under this device's grant or its
     // ancestors are not announced again. So a false announcement ends when a device that it locks out rotates the key.
-    const above = new Set(lineOf(place).map(({ add }) => add));
+    const above = new Set(lineOf(signingGrant).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
     return { type: 'secret', ...this.origin(by), hash, replaces, out, ...(forgot.size > 0 && { forgot }) };

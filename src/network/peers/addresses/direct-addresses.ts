@@ -70,9 +70,9 @@ export class DirectAddresses {
     const listening = this.#listening;
     if (listensByDefault) listening.push(...(await listenOnPersistentPort(links, store)));
     for (const address of withoutRedundantIpv4(listen)) {
-      const place = listening.length;
+      const index = listening.length;
       const moved = (now: string): void => {
-        listening[place] = now;
+        listening[index] = now;
         this.refresh();
       };
       // Record each listening address as soon as it opens, without waiting for the others: pals may dial it at once and

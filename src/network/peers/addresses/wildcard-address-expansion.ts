@@ -28,12 +28,12 @@ export function localAddresses(listening: string): readonly string[] {
 
 /** Drops each `0.0.0.0` whose port is also to be opened at `[::]`, which is dual-stack. */
 export function withoutRedundantIpv4(listen: readonly string[]): readonly string[] {
-  const places = listen.map((address) => parseAddress(address));
+  const parsed = listen.map((address) => parseAddress(address));
   return listen.filter((_, i) => {
-    const { host, port, scheme } = places[i]!;
-    const isTwin = (other: (typeof places)[number]): boolean =>
+    const { host, port, scheme } = parsed[i]!;
+    const isTwin = (other: (typeof parsed)[number]): boolean =>
       other.host === '::' && other.port === port && other.scheme === scheme;
-    return host !== '0.0.0.0' || port === 0 || !places.some(isTwin);
+    return host !== '0.0.0.0' || port === 0 || !parsed.some(isTwin);
   });
 }
 

@@ -57,7 +57,7 @@ export interface PeerState extends DialTarget {
 interface LinkState {
   /** The address at which this node dialled the peer. Undefined for inbound links and short-lived LAN addresses. */
   readonly address: string | undefined;
-  readonly isCarried: boolean;
+  readonly isRelayed: boolean;
   /** Lost reservations on a direct link, or failed hole-punching attempts on a relayed one. */
   failures: number;
 }
@@ -85,7 +85,7 @@ export type ConnectionInput =
       readonly type: 'Linked';
       readonly peer: PeerId;
       readonly address: string | undefined;
-      readonly isCarried: boolean;
+      readonly isRelayed: boolean;
     }
   /**
    * The pals agent has sent its hello on the new link, so the peer now answers requests for other pals' addresses

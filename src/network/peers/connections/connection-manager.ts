@@ -164,7 +164,7 @@ export class ConnectionManager {
       case 'Unused':
         return this.#onUnused(input.peer);
       case 'Linked':
-        return this.#onLinked(this.#stateOf(input.peer), input.address, input.isCarried);
+        return this.#onLinked(this.#stateOf(input.peer), input.address, input.isRelayed);
       case 'Greeted':
         return this.#ask(input.peer, this.#missing());
       case 'LinkLost':
@@ -312,10 +312,10 @@ export class ConnectionManager {
 
   // The life cycle of a link.
 
-  #onLinked(known: PeerState, address: string | undefined, isCarried: boolean): void {
+  #onLinked(known: PeerState, address: string | undefined, isRelayed: boolean): void {
     const { reservation, peer } = known;
     if (known.link === undefined) known.sinceMs = this.#nowMs;
-    known.link = Object.assign(known.link ?? {}, { address, isCarried, failures: 0 });
+    known.link = Object.assign(known.link ?? {}, { address, isRelayed, failures: 0 });
     known.next = undefined;
     this.#linked.add(known);
     // Renew the reservation, because the relay may have restarted and forgotten it.
@@ -379,7 +379,7 @@ export class ConnectionManager {
     for (const known of this.#linked) {
       const { link, next, peer } = known;
       if (link === undefined || next !== undefined) continue;
-      if (link.isCarried) {
+      if (link.isRelayed) {
         // Of the two peers on a relayed link, only the one with the smaller id starts hole punching.
         if (canMeet && self < peer && this.isMutual(peer) && this.#holePunching !== peer)
           this.#plan(known, 'direct', undefined, link.failures);
@@ -421,7 +421,7 @@ export class ConnectionManager {
       known.reservation = undefined;
       this.#relays.delete(known);
       if (address !== undefined) this.#emit({ type: 'RelayAddressesChanged' });
-      if (link?.address !== undefined && !link.isCarried) {
+      if (link?.address !== undefined && !link.isRelayed) {
         this.#plan(known, 'door', why, why === 'refused' ? Infinity : link.failures);
         link.failures += 1;
       }

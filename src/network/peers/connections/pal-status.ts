@@ -36,7 +36,7 @@ export function palLinkStatus(
   const how = next?.how === 'dial' && !hasAddress ? 'ask-friends' : next?.how;
   return {
     peer,
-    link: link === undefined ? 'none' : link.isCarried ? 'carried' : 'direct',
+    link: link === undefined ? 'none' : link.isRelayed ? 'carried' : 'direct',
     ...(forMs !== undefined && { forSeconds: Math.round(forMs / 1_000) }),
     ...(next !== undefined &&
       how !== undefined &&

@@ -19,7 +19,7 @@ export interface ConnectionDriverPort {
   readonly people: ConnectionManager;
   readonly clock: Clock;
   readonly identity: Identity;
-  readonly links: Pick<AnyLinks, 'disconnect' | 'isDialled' | 'isUp' | 'openDoor' | 'search'>;
+  readonly links: Pick<AnyLinks, 'disconnect' | 'isDialled' | 'isUp' | 'listenAtRelay' | 'search'>;
   /** There is a link to the node at an address that our user named. */
   found(peer: PeerId, address: string): void;
   /** Asks the peer `at` for the address record of `sought`. */
@@ -141,7 +141,7 @@ export class ConnectionDriver {
     const { people, links, identity } = this.#port;
     const reservation = people.get(peer)?.reservation;
     if (reservation === undefined || reservation.address !== undefined) return;
-    const opening = links.openDoor(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
+    const opening = links.listenAtRelay(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
     const listening = await opening.catch((error: HearsayError) => error);
     if (listening instanceof HearsayError) {
       // `HEARSAY_PORT_IN_USE` is no failure here: after a broken link the relay may answer two reservation requests,

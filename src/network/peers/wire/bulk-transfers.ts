@@ -16,11 +16,11 @@ export type PieceReceiver = (piece: Uint8Array, leftBytes: number, form: number)
 const FORM_AT = 4;
 
 export class BulkTransfers {
-  readonly #links: Pick<AnyLinks, 'congested' | 'isCarried' | 'sendParcel'>;
+  readonly #links: Pick<AnyLinks, 'congested' | 'isRelayed' | 'sendBulk'>;
   readonly #awaited = new Map<number, { readonly from: PeerId; readonly take: PieceReceiver }>();
   #last = 0;
 
-  constructor(links: Pick<AnyLinks, 'congested' | 'isCarried' | 'sendParcel'>) {
+  constructor(links: Pick<AnyLinks, 'congested' | 'isRelayed' | 'sendBulk'>) {
     this.#links = links;
   }
 
@@ -48,12 +48,12 @@ export class BulkTransfers {
     const label = new Uint8Array(FORM_AT + 1);
     new DataView(label.buffer).setUint32(0, number);
     label[FORM_AT] = form;
-    this.#links.sendParcel(to, label, parts);
+    this.#links.sendBulk(to, label, parts);
   }
 
   /** Whether the link to the peer is relayed. */
-  isCarried(peer: PeerId): boolean {
-    return this.#links.isCarried(peer);
+  isRelayed(peer: PeerId): boolean {
+    return this.#links.isRelayed(peer);
   }
 
   /** Passes a piece to its receiver. Drops it if no such transfer is awaited from this peer. */

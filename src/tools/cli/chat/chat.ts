@@ -65,13 +65,13 @@ const NODE_TIMEOUT_MS = 5_000;
  * @returns whether every line was sent
  * @throws HearsayError as `createNode`, `node.group` and `node.accept` do
  */
-export async function chat(place: string, options: ChatOptions, terminal: Terminal): Promise<boolean> {
+export async function chat(nameOrLink: string, options: ChatOptions, terminal: Terminal): Promise<boolean> {
   const { dir, port, hostAlias, name, as, groupProtocol } = options;
   if (await isRunning(dir)) {
     note(terminal, `Using the node that is running in ${dir} already, with its name and port.`);
     if (groupProtocol !== undefined) note(terminal, 'Its own --group-protocol applies to new groups, too.');
     const { addresses } = (await ask(dir, { do: 'status' })) as NodeStatus;
-    return new ChatSession(await roomOf(dir, place, as), addresses, 0, options, terminal).run();
+    return new ChatSession(await groupAt(dir, nameOrLink, as), addresses, 0, options, terminal).run();
   }
   const node = await createNode({
     dir,
@@ -83,7 +83,7 @@ export async function chat(place: string, options: ChatOptions, terminal: Termin
   try {
     await saveName(dir, name);
     return await new ChatSession(
-      await enter(node, place, as),
+      await enter(node, nameOrLink, as),
       node.addresses,
       FIRST_FRIEND_MS,
       options,
@@ -103,8 +103,8 @@ function unquoted(path: string): string {
 }
 
 /** Returns a proxy for a group of a node in another process, over the control socket. */
-async function roomOf(dir: string, place: string, as: string | undefined): Promise<ChatGroup> {
-  const entered = (await ask(dir, { do: 'enter', place, as: as ?? null })) as Pick<
+async function groupAt(dir: string, nameOrLink: string, as: string | undefined): Promise<ChatGroup> {
+  const entered = (await ask(dir, { do: 'enter', place: nameOrLink, as: as ?? null })) as Pick<
     ChatGroup,
     'name' | 'me' | 'entered'
   >;
@@ -122,7 +122,7 @@ async function roomOf(dir: string, place: string, as: string | undefined): Promi
 }
 
 class ChatSession {
-  readonly #room: ChatGroup;
+  readonly #group: ChatGroup;
   /** The node's listen addresses. */
   readonly #addresses: readonly string[];
   readonly #firstFriendMs: number;
@@ -146,17 +146,17 @@ class ChatSession {
 
   /** @param waitMs if standard input is a pipe, how long its first line is held back until another member is online */
   constructor(
-    room: ChatGroup,
+    group: ChatGroup,
     addresses: readonly string[],
     waitMs: number,
     { dir, json }: CommonOptions,
     terminal: Terminal,
   ) {
-    this.#room = room;
+    this.#group = group;
     this.#addresses = addresses;
-    this.#files = new ReceivedFiles(room);
-    this.#members = new MemberCommands(room);
-    this.#roles = new RoleCommands(room);
+    this.#files = new ReceivedFiles(group);
+    this.#members = new MemberCommands(group);
+    this.#roles = new RoleCommands(group);
     this.#firstFriendMs = waitMs;
     this.#dir = dir;
     this.#json = json;
@@ -166,14 +166,14 @@ class ChatSession {
 
   async run(): Promise<boolean> {
     this.#welcome();
-    const news = this.#room.news$.subscribe({
+    const news = this.#group.news$.subscribe({
       next: (one) => this.#onUpdate(one),
       error: (error: Error) => this.#fail(error),
     });
     await this.#until(this.#people$, (people) => people.length > 0);
-    const screen = new LineEditor(this.#terminal, promptOf(this.#room.me));
+    const screen = new LineEditor(this.#terminal, promptOf(this.#group.me));
     this.#screen = screen;
-    if (!screen.isTerminal) news.add(this.#room.lacking$?.subscribe((names) => this.#unconfirmed$.next(names)));
+    if (!screen.isTerminal) news.add(this.#group.lacking$?.subscribe((names) => this.#unconfirmed$.next(names)));
     screen.lines.on('SIGINT', () => this.#shutdown.request());
     void this.#shutdown.requested.then(() => screen.lines.close());
     const invited = this.#people$.value.length === 1 ? this.#invite() : undefined;
@@ -183,7 +183,7 @@ class ChatSession {
     if (!screen.isTerminal && this.#hasSent) await this.#awaitReceipts();
     if (!screen.isTerminal && this.#firstFriendMs > 0 && this.#people$.value.length === 1)
       this.#note(
-        `Nobody else is in "${this.#room.name}" yet, and the invite ended with this command. What you said is saved. Run it without a pipe, and stay until a friend has come.`,
+        `Nobody else is in "${this.#group.name}" yet, and the invite ended with this command. What you said is saved. Run it without a pipe, and stay until a friend has come.`,
         'yellow',
       );
     news.unsubscribe();
@@ -214,7 +214,7 @@ class ChatSession {
   }
 
   #welcome(): void {
-    const { name, entered } = this.#room;
+    const { name, entered } = this.#group;
     if (entered === 'new') this.#note(`"${name}" is a new group.`);
     if (entered === 'invited')
       this.#note(
@@ -248,7 +248,7 @@ class ChatSession {
     this.#sent$.next([...this.#sent$.value, text]);
     try {
       expectWholeLine(text);
-      await this.#room.send(text);
+      await this.#group.send(text);
       this.#hasSent = true;
       const warning = encodingWarning(text);
       if (warning !== undefined) this.#note(warning, 'yellow');
@@ -284,7 +284,7 @@ class ChatSession {
 
   async #sendFile(path: string): Promise<void> {
     const found = await stat(path).catch(() => undefined);
-    if (found?.isFile() === true) return void (await this.#room.sendFile(path));
+    if (found?.isFile() === true) return void (await this.#group.sendFile(path));
     this.#note(found === undefined ? `There is no file ${path}` : `${path} is not a file.`, 'yellow');
   }
 
@@ -292,8 +292,8 @@ class ChatSession {
     try {
       const options: ChatInvite = { ...(people !== 1 && { people }), ...(isForGuests && { befriend: false }) };
       const isAlone = this.#people$.value.length <= 1;
-      const shared = isDirect || isAlone ? undefined : await linkForAnyMember(this.#room, options);
-      const link = shared ?? (await this.#room.invite(options));
+      const shared = isDirect || isAlone ? undefined : await linkForAnyMember(this.#group, options);
+      const link = shared ?? (await this.#group.invite(options));
       if (isForGuests) this.#note('Whoever uses this joins the group, and does not become your friend.');
       else if (people > 1)
         this.#note(`${allFriendsText(people)} To avoid that, send what /invite ${people} guests prints.`, 'yellow');
@@ -408,9 +408,9 @@ function isOtherOnline({ me, online }: Person): boolean {
  * Builds a `hearsay chat` command line for any shell, including Windows'. `--offline` makes `npx` fail if hearsay is
  * not installed: the name is unclaimed on npm, so plain `npx` would run the code of anybody who claims it.
  */
-function commandFor(place: string, dir: string = HOME): string {
+function commandFor(nameOrLink: string, dir: string = HOME): string {
   const word = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `"${printable(text)}"`);
-  return `npx --offline hearsay chat ${word(place)}${dir === HOME ? '' : ` --dir ${word(dir)}`}`;
+  return `npx --offline hearsay chat ${word(nameOrLink)}${dir === HOME ? '' : ` --dir ${word(dir)}`}`;
 }
 
 /**
@@ -419,11 +419,11 @@ function commandFor(place: string, dir: string = HOME): string {
  *   support them
  */
 export async function linkForAnyMember(
-  room: Pick<ChatGroup, 'invite'>,
+  group: Pick<ChatGroup, 'invite'>,
   options: ChatInvite,
 ): Promise<string | undefined> {
   try {
-    return await room.invite({ ...options, anyMember: true });
+    return await group.invite({ ...options, anyMember: true });
   } catch (error) {
     const { code, field } = error as HearsayError;
     const isUnknownRequest = code === 'HEARSAY_BAD_CONFIG' && field === 'request';

@@ -9,12 +9,12 @@ const NO_SUCCESSOR = 'Nobody would own the group. Who should own it after you? T
 export class MemberCommands {
   /** True from the moment at which the user has confirmed `/leave`. */
   isLeaving = false;
-  readonly #room: Pick<ChatGroup, 'name' | 'change'>;
+  readonly #group: Pick<ChatGroup, 'name' | 'change'>;
   /** The command that awaits confirmation. The user confirms by typing the same command again. */
   #asked: { readonly about: string; readonly isWarned: boolean } | undefined;
 
-  constructor(room: Pick<ChatGroup, 'name' | 'change'>) {
-    this.#room = room;
+  constructor(group: Pick<ChatGroup, 'name' | 'change'>) {
+    this.#group = group;
   }
 
   /** Drops the pending confirmation, because the user typed something else. */
@@ -33,7 +33,7 @@ export class MemberCommands {
     const { id, name } = person;
     if (command === 'remove' || command === 'unfriend')
       return this.#remove(person, asked?.about === command + id ? asked.isWarned : undefined, command);
-    await this.#room.change({ type: command, person: id });
+    await this.#group.change({ type: command, person: id });
     return command === 'mute' ? `What ${name} says is hidden on all your devices.` : `You see again what ${name} says.`;
   }
 
@@ -49,7 +49,7 @@ export class MemberCommands {
       const friendship = unfriend ? ' Your friendship ends, too.' : ' To also end a friendship, use /unfriend instead.';
       return `${name} keeps what is there, reads nothing new, and needs an invite to come back. To go ahead, type the same again.${friendship}`;
     }
-    const away = await this.#room.change({
+    const away = await this.#group.change({
       type: isWarned ? 'remove-now' : 'remove',
       person: id,
       ...(unfriend && { unfriend }),
@@ -73,15 +73,15 @@ export class MemberCommands {
       this.#asked = { about, isWarned: false };
       const owner = heir === undefined ? NO_SUCCESSOR : `${heir.name} would own the group. `;
       const [next, again] = [isOwner ? owner : '', isOwner && typed !== '' ? 'the same' : '/leave'];
-      return `${next}All your devices would lose "${this.#room.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type ${again} again. Ctrl-C only ends this chat.`;
+      return `${next}All your devices would lose "${this.#group.name}" for good, with what you wrote on them that has not arrived here. To go ahead, type ${again} again. Ctrl-C only ends this chat.`;
     }
     this.isLeaving = true;
-    await this.#room
+    await this.#group
       .change({ type: 'leave', ...(successor !== undefined && { successor }) })
       .catch((error: unknown) => {
         this.isLeaving = false;
         throw error;
       });
-    return `You have left "${this.#room.name}".`;
+    return `You have left "${this.#group.name}".`;
   }
 }

@@ -28,15 +28,15 @@ export function textOf(data: unknown): string {
 }
 
 export class ReceivedFiles {
-  readonly #room: ChatGroup;
+  readonly #group: ChatGroup;
   #unsaved: readonly Attachment[] = [];
   /** The number of attachments evicted from `#unsaved` since the last `/save`. */
   #forgotten = 0;
   /** Files that a `/save` is waiting for. */
   readonly #awaited = new Set<Attachment>();
 
-  constructor(room: ChatGroup) {
-    this.#room = room;
+  constructor(group: ChatGroup) {
+    this.#group = group;
   }
 
   /** Notes a message's attachments for the next `/save`. @returns whether the message has any */
@@ -61,7 +61,7 @@ export class ReceivedFiles {
     this.#forgotten = 0;
     const save = async (file: Attachment): Promise<void> => {
       try {
-        tell(`Saved ${await copyTo(folder, file.name, await this.#room.find(file))}`);
+        tell(`Saved ${await copyTo(folder, file.name, await this.#group.find(file))}`);
       } catch (error) {
         this.#unsaved = [...this.#unsaved, file];
         tell(`Not saved: ${file.name}: ${(error as Error).message}`, true);
@@ -71,7 +71,7 @@ export class ReceivedFiles {
     const missing: Attachment[] = [];
     await forEachLimited(files, async (file) => {
       // A running node of an earlier release may not know the `has-file` request.
-      if (await this.#room.has(file).catch(() => false)) await save(file);
+      if (await this.#group.has(file).catch(() => false)) await save(file);
       else missing.push(file);
     });
     for (const file of missing) this.#awaited.add(file);
@@ -96,13 +96,13 @@ async function copyTo(folder: string, given: string, source: string): Promise<st
   const wanted = safeFileName(given);
   const { name, ext } = parse(wanted);
   for (let number = 1; ; number += 1) {
-    const place = join(folder, number === 1 ? wanted : `${name} (${number})${ext}`);
+    const destination = join(folder, number === 1 ? wanted : `${name} (${number})${ext}`);
     try {
-      await copyFile(source, place, constants.COPYFILE_EXCL);
+      await copyFile(source, destination, constants.COPYFILE_EXCL);
       // Make the saved file writable, since it inherits the read-only mode of the node's copy. Ignore a failure: some
       // file systems have no modes.
-      await chmod(place, 0o600).catch(() => undefined);
-      return place;
+      await chmod(destination, 0o600).catch(() => undefined);
+      return destination;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || number === MAX_NAMES) throw error;
     }

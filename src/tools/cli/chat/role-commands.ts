@@ -10,14 +10,14 @@ export const ROLE_COMMANDS =
 const AGAIN = 'To go ahead, type the same again.';
 
 export class RoleCommands {
-  readonly #room: Pick<ChatGroup, 'change'>;
+  readonly #group: Pick<ChatGroup, 'change'>;
   /** The latest members and roles; `undefined` until the first update. */
   #last: ChatPeople | undefined;
   /** The command that awaits confirmation. The user confirms by typing the same command again. */
   #asked: string | undefined;
 
-  constructor(room: Pick<ChatGroup, 'change'>) {
-    this.#room = room;
+  constructor(group: Pick<ChatGroup, 'change'>) {
+    this.#group = group;
   }
 
   get hasRoles(): boolean {
@@ -69,26 +69,26 @@ export class RoleCommands {
     const { id: person, name, role } = found;
     const isSure = asked === command + person;
     if (isRole) {
-      const away = await this.#room.change({ type: 'role', person, role: command, now: isSure });
+      const away = await this.#group.change({ type: 'role', person, role: command, now: isSure });
       if (away.length > 0) return this.#ask(command + person, unheardReaderText(name, away));
       return role === command ? `${roleText(found)} already.` : '';
     }
     if (!isSure && this.hasRoles)
       return this.#ask(command + person, (command === 'owner' ? handOverText : followText)(name));
-    await this.#room.change({ type: command === 'owner' ? 'hand-over' : 'follow', person });
+    await this.#group.change({ type: command === 'owner' ? 'hand-over' : 'follow', person });
     return '';
   }
 
   async #takeOver(isSure: boolean): Promise<string> {
     if (!isSure && this.hasRoles) return this.#ask('takeover', TAKE_OVER);
-    await this.#room.change({ type: 'take-over' });
+    await this.#group.change({ type: 'take-over' });
     return 'The others are asked whether they agree.';
   }
 
   async #upgrade(isSure: boolean): Promise<string> {
     if (this.hasRoles) return 'This group is up to date.';
     if (!isSure) return this.#ask('upgrade', UPGRADE);
-    await this.#room.change({ type: 'upgrade' });
+    await this.#group.change({ type: 'upgrade' });
     return '';
   }
 
@@ -103,7 +103,7 @@ export class RoleCommands {
   async #setInviters(inviters: string): Promise<string> {
     if (inviters !== 'admins' && inviters !== 'members') return 'Type /inviters admins, or /inviters members.';
     const isSame = this.#last?.roles?.inviters === inviters;
-    await this.#room.change({ type: 'inviters', inviters });
+    await this.#group.change({ type: 'inviters', inviters });
     return isSame ? invitersText(inviters) : '';
   }
 

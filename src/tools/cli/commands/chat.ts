@@ -16,8 +16,8 @@ export function addChat(program: Command, terminal: Terminal, failed: () => void
     .addOption(hostOption())
     .addOption(homeDirOption())
     .addOption(jsonOption())
-    .action(async (place: string, options: ChatOptions) => {
+    .action(async (nameOrLink: string, options: ChatOptions) => {
       const { chat } = await import('../chat/chat.ts');
-      if (!(await chat(place, options, terminal))) failed();
+      if (!(await chat(nameOrLink, options, terminal))) failed();
     });
 }

@@ -78,13 +78,13 @@ export class SimulatedLinks implements AnyLinks {
   }
 
   /** Relay reservations are unsupported, since every simulated node can be dialled. */
-  openDoor(address: string): Promise<Listening> {
+  listenAtRelay(address: string): Promise<Listening> {
     return Promise.reject(unreachable(address));
   }
 
   /** Listening for nearby peers is unsupported, since the simulation has no local network. */
   openGate(address: string): Promise<Listening> {
-    return this.openDoor(address);
+    return this.listenAtRelay(address);
   }
 
   /** Refuses a hole-punched connection, since all simulated links are direct already. */
@@ -110,7 +110,7 @@ export class SimulatedLinks implements AnyLinks {
   }
 
   /** Sends a bulk transfer. The simulation does not split it into frames, so it arrives as one message. */
-  sendParcel(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
+  sendBulk(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
     return this.#send(peer, parts, label.slice());
   }
 
@@ -132,7 +132,7 @@ export class SimulatedLinks implements AnyLinks {
     return false;
   }
 
-  isCarried(): boolean {
+  isRelayed(): boolean {
     return false;
   }
 
@@ -236,7 +236,7 @@ export class SimulatedLinks implements AnyLinks {
     this.#options.events.onUp(other.id, {
       dialled: isDialled ? other.#address : undefined,
       host: `person-${other.#person}`,
-      isCarried: false,
+      isRelayed: false,
     });
   }
 
@@ -246,7 +246,7 @@ export class SimulatedLinks implements AnyLinks {
     this.traffic.receivedBytes += bytes.length;
     end.traffic.receivedBytes += bytes.length;
     if (label === undefined) this.#options.events.onMessage(from, bytes);
-    else this.#options.events.onParcel(from, label, bytes, 0);
+    else this.#options.events.onBulkPiece(from, label, bytes, 0);
   }
 
   #loseWire(peer: PeerId, wire: object | undefined, reason: string): void {

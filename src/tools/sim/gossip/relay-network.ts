@@ -53,7 +53,7 @@ export class RelayNetwork {
       if (isDialable) continue;
       for (const friend of friends[index]!.filter((each) => this.#nodes[each]!.isDialable)) {
         const peer = peerOf(friend);
-        this.#step(index, { type: 'Linked', peer, address: addressOf(friend), isCarried: false });
+        this.#step(index, { type: 'Linked', peer, address: addressOf(friend), isRelayed: false });
         for (const type of ['meet', 'near'] as const) this.#step(index, { type: 'PalChanged', change: { type, peer } });
       }
     }
@@ -88,23 +88,23 @@ export class RelayNetwork {
 
   /**
    * Lists the friendships among the remaining nodes.
-   * @returns for each pair, `carrier`: the relay's index, `undefined` for a direct link, or `null` for no link
+   * @returns for each pair, `relay`: the relay's index, `undefined` for a direct link, or `null` for no link
    */
   friendships(): readonly {
     readonly pair: readonly [NodeIndex, NodeIndex];
-    readonly carrier: NodeIndex | undefined | null;
+    readonly relay: NodeIndex | undefined | null;
   }[] {
     return this.#friends.flatMap((mine, one) =>
       mine
         .filter((other) => one < other && !this.#nodes[one]!.hasLeft && !this.#nodes[other]!.hasLeft)
-        .map((other) => ({ pair: [one, other] as const, carrier: this.#relayOf(one, other) })),
+        .map((other) => ({ pair: [one, other] as const, relay: this.#relayOf(one, other) })),
     );
   }
 
   #relayOf(one: NodeIndex, other: NodeIndex): NodeIndex | undefined | null {
     if (this.#nodes[one]!.isDialable || this.#nodes[other]!.isDialable) return undefined;
-    const [door] = [one, other].flatMap((node) => this.#nodes[node]!.people.relayAddresses);
-    return door === undefined ? null : Number.parseInt(door, 10);
+    const [relayAddress] = [one, other].flatMap((node) => this.#nodes[node]!.people.relayAddresses);
+    return relayAddress === undefined ? null : Number.parseInt(relayAddress, 10);
   }
 
   #step(index: NodeIndex, input: ConnectionInput): void {

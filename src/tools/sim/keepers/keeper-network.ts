@@ -22,13 +22,13 @@ export interface KeeperCodec {
 /** A keeper as its clients see it. Tests substitute a Byzantine one. */
 export interface KeeperEndpoint {
   readonly id: PeerId;
-  state(shelf: string): KeeperStoreState;
-  summary(shelf: string, chain: string): Uint8Array;
+  state(storeId: string): KeeperStoreState;
+  summary(storeId: string, chain: string): Uint8Array;
   /** @returns a chain's items with sequence numbers above `after`, and the sequence number of the last one */
-  items(shelf: string, chain: string, after: number): readonly [items: readonly Uint8Array[], last: number];
+  items(storeId: string, chain: string, after: number): readonly [items: readonly Uint8Array[], last: number];
   /** @returns the reason if the keeper refuses the item */
   put(src: PeerId, put: Put): string | undefined;
-  close(shelf: string): void;
+  close(storeId: string): void;
   /** Lets a Byzantine keeper lie to subscribers: it replaces the true state of a store with any list of states. */
   twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
 }
@@ -40,7 +40,7 @@ const MAX_STEPS = 10_000;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
 const LIMITS: KeeperStoreLimits = {
   maxBytes: 32 * 2 ** 20,
-  maxShelves: 1_000,
+  maxStores: 1_000,
   maxChains: 512,
   unusedMs: MONTH_MS,
   replacedMs: MONTH_MS / 30,
@@ -123,10 +123,10 @@ export class KeeperNetwork {
   }
 
   /** Sends the state of one of a keeper's stores to all members who subscribe to that store. */
-  publish(keeper: KeeperEndpoint, shelf: string, state: KeeperStoreState): void {
+  publish(keeper: KeeperEndpoint, storeId: string, state: KeeperStoreState): void {
     for (const member of this.members) {
-      if (!member.follows(keeper.id, shelf)) continue;
-      for (const each of keeper.twisted?.(state) ?? [state]) this.later(() => member.onState(shelf, each));
+      if (!member.follows(keeper.id, storeId)) continue;
+      for (const each of keeper.twisted?.(state) ?? [state]) this.later(() => member.onState(storeId, each));
     }
   }
 }
@@ -175,31 +175,31 @@ export class SimulatedClient {
     if (this.isOnline) this.#network.settle();
   }
 
-  follows(keeper: PeerId, shelf: string): boolean {
-    return this.isOnline && this.#followed.get(shelf) === keeper;
+  follows(keeper: PeerId, storeId: string): boolean {
+    return this.isOnline && this.#followed.get(storeId) === keeper;
   }
 
-  onState(shelf: string, state: KeeperStoreState): void {
+  onState(storeId: string, state: KeeperStoreState): void {
     this.traffic.receivedBytes += 12 + 90 * Object.keys(state.chains).length;
-    if (this.isOnline) this.keeping.receivedState(shelf, state, this.#network.nowMs);
+    if (this.isOnline) this.keeping.receivedState(storeId, state, this.#network.nowMs);
   }
 
   /** Brings the link to a keeper up or down. */
   setLink(end: KeeperEndpoint, isUp: boolean): void {
     this.#links.delete(end.id);
     if (isUp) this.#links.set(end.id, {});
-    for (const [shelf, keeper] of this.#followed) {
+    for (const [storeId, keeper] of this.#followed) {
       if (keeper !== end.id) continue;
-      if (isUp) this.#follow(end, shelf);
-      else this.keeping.lost(shelf);
+      if (isUp) this.#follow(end, storeId);
+      else this.keeping.lost(storeId);
     }
   }
 
-  #follow(end: KeeperEndpoint, shelf: string): void {
+  #follow(end: KeeperEndpoint, storeId: string): void {
     this.#answer(end.id, () => {
-      this.keeping.linked(shelf);
-      const state = end.state(shelf);
-      for (const each of end.twisted?.(state) ?? [state]) this.#answer(end.id, () => this.onState(shelf, each));
+      this.keeping.linked(storeId);
+      const state = end.state(storeId);
+      for (const each of end.twisted?.(state) ?? [state]) this.#answer(end.id, () => this.onState(storeId, each));
     });
   }
 
@@ -233,25 +233,25 @@ export class SimulatedClient {
         isInside: () => false,
         mayBegin: () => true,
         wants: () => true,
-        follow: (keeper, shelf) => {
-          this.#followed.set(shelf, keeper);
+        follow: (keeper, storeId) => {
+          this.#followed.set(storeId, keeper);
           const end = this.isOnline ? endOf(keeper) : undefined;
-          if (end !== undefined) this.#follow(end, shelf);
+          if (end !== undefined) this.#follow(end, storeId);
         },
-        unfollow: (_keeper, shelf) => void this.#followed.delete(shelf),
-        close: (keeper, shelf) => at(keeper, (end) => end.close(shelf)),
-        ask: (keeper, shelf, chain) =>
+        unfollow: (_keeper, storeId) => void this.#followed.delete(storeId),
+        close: (keeper, storeId) => at(keeper, (end) => end.close(storeId)),
+        ask: (keeper, storeId, chain) =>
           at(keeper, (end) => {
-            const sealed = end.summary(shelf, chain);
+            const sealed = end.summary(storeId, chain);
             traffic.receivedBytes += sealed.length;
-            this.keeping.summarized(shelf, chain, sealed, now());
+            this.keeping.summarized(storeId, chain, sealed, now());
           }),
-        read: (keeper, shelf, chain, after) =>
+        read: (keeper, storeId, chain, after) =>
           at(keeper, (end) => {
-            const [items, last] = end.items(shelf, chain, after);
+            const [items, last] = end.items(storeId, chain, after);
             for (const item of items) traffic.receivedBytes += item.length;
-            for (const item of items) this.keeping.item(shelf, chain, item, now());
-            this.keeping.ended(shelf, chain, last, now());
+            for (const item of items) this.keeping.item(storeId, chain, item, now());
+            this.keeping.ended(storeId, chain, last, now());
           }),
         put: (keeper, put) =>
           at(keeper, (end) => {
@@ -278,23 +278,23 @@ export class HonestKeeper implements KeeperEndpoint {
   readonly #network: KeeperNetwork;
   readonly #limits: KeeperStoreLimits;
   readonly disk: Map<string, unknown> = new Map();
-  #shelves: KeeperStores;
+  #stores: KeeperStores;
 
   constructor(network: KeeperNetwork, id: PeerId, limits: Partial<KeeperStoreLimits> = {}) {
     this.id = id;
     this.#network = network;
     this.#limits = { ...LIMITS, ...limits };
-    this.#shelves = new KeeperStores(this.#limits);
+    this.#stores = new KeeperStores(this.#limits);
   }
 
   get bytes(): number {
-    return this.#shelves.bytes;
+    return this.#stores.bytes;
   }
 
   /** Restarts the keeper from its disk. */
   restart(): void {
     const sizeOf = (value: unknown): number => (value instanceof Uint8Array ? value.length : 0);
-    this.#shelves = new KeeperStores(
+    this.#stores = new KeeperStores(
       this.#limits,
       [...this.disk].map(([key, value]) => ({ key, value, bytes: sizeOf(value) })),
     );
@@ -302,44 +302,44 @@ export class HonestKeeper implements KeeperEndpoint {
 
   /** Deletes the keeper's expired stores and superseded items, as a real keeper does daily. */
   tidy(): void {
-    this.#write(this.#shelves.tidy(this.#network.nowMs));
+    this.#write(this.#stores.tidy(this.#network.nowMs));
   }
 
-  state(shelf: string): KeeperStoreState {
-    this.#write(this.#shelves.use(shelf, this.#network.nowMs));
-    return this.#shelves.state(shelf);
+  state(storeId: string): KeeperStoreState {
+    this.#write(this.#stores.use(storeId, this.#network.nowMs));
+    return this.#stores.state(storeId);
   }
 
-  summary(shelf: string, chain: string): Uint8Array {
-    return (this.disk.get(`summary/${shelf}/${chain}`) as Uint8Array | undefined) ?? new Uint8Array(0);
+  summary(storeId: string, chain: string): Uint8Array {
+    return (this.disk.get(`summary/${storeId}/${chain}`) as Uint8Array | undefined) ?? new Uint8Array(0);
   }
 
-  items(shelf: string, chain: string, after: number): readonly [readonly Uint8Array[], number] {
-    const numbers = this.#shelves.after(shelf, chain, after);
+  items(storeId: string, chain: string, after: number): readonly [readonly Uint8Array[], number] {
+    const numbers = this.#stores.after(storeId, chain, after);
     return [
-      numbers.map((each) => this.disk.get(`item/${shelf}/${chain}/${each}`) as Uint8Array),
+      numbers.map((each) => this.disk.get(`item/${storeId}/${chain}/${each}`) as Uint8Array),
       numbers.at(-1) ?? after,
     ];
   }
 
   put(src: PeerId, put: Put): string | undefined {
     const tip = put.item.length === 0 ? '' : this.#network.codec.hashOf(put.item);
-    const outcome = this.#shelves.put(src, () => true, put, tip, this.#network.nowMs);
+    const outcome = this.#stores.put(src, () => true, put, tip, this.#network.nowMs);
     if (typeof outcome === 'string') return outcome;
     this.#write(outcome.changes);
     this.#publish(outcome.updates);
     return undefined;
   }
 
-  close(shelf: string): void {
-    const { changes, updates } = this.#shelves.close(shelf);
+  close(storeId: string): void {
+    const { changes, updates } = this.#stores.close(storeId);
     this.#write(changes);
     this.#publish(updates);
   }
 
-  #publish(updates: readonly { readonly shelf: string; readonly state: KeeperStoreState }[]): void {
+  #publish(updates: readonly { readonly storeId: string; readonly state: KeeperStoreState }[]): void {
     const end = this.#network.keepers.find(({ end: { id } }) => id === this.id)?.end ?? this;
-    for (const { shelf, state } of updates) this.#network.publish(end, shelf, state);
+    for (const { storeId, state } of updates) this.#network.publish(end, storeId, state);
   }
 
   #write(changes: readonly KeeperWrite[]): void {

@@ -8,7 +8,7 @@ import type { KeeperCodec } from './keeper-network.ts';
 const SEAL_BYTES = 28;
 
 export const PLAIN: KeeperCodec = {
-  storeAt: shelfOf,
+  storeAt: storeKeysOf,
   hashOf: (item) => hashOf(item) + hashOf(item),
   encode: (value) => bytesOf(value),
   decode: dataIn,
@@ -33,7 +33,7 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function shelfOf(keeper: PeerId): KeeperStoreKeys {
+function storeKeysOf(keeper: PeerId): KeeperStoreKeys {
   return { id: keeper.slice(-32), key: new Uint8Array(0), chain: chainOf };
 }
 

@@ -137,12 +137,12 @@ function attack(
     core.append({ data: 'I am still here' });
     for (const { id } of others) core.remove([id]);
   });
-  for (const shelf of removed.shelves) {
-    for (const [chain, [, tip]] of Object.entries(stores.state(shelf).chains)) {
+  for (const storeId of removed.storeIds) {
+    for (const [chain, [, tip]] of Object.entries(stores.state(storeId).chains)) {
       const [item, summary] = [garbage(100), garbage(100)];
-      stores.put(removed.id, { shelf, chain, after: tip, item, summary, mark: '', whole: 1 });
+      stores.put(removed.id, { shelf: storeId, chain, after: tip, item, summary, mark: '', whole: 1 });
     }
-    stores.close(shelf);
+    stores.close(storeId);
   }
   for (const { id } of others)
     for (let i = 0; i < 100; i += 1) mailboxes.post(removed.id, id, garbage(200), circle.nowMs);

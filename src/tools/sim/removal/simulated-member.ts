@@ -24,7 +24,7 @@ import type { KeeperCodec } from '../keepers/keeper-network.ts';
 const KEEPER = 'c'.repeat(64) as PeerId;
 const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
 /** The limits that a real keeper sets on its mailboxes. */
-const MAILBOX_LIMITS = { maxWritten: 256, maxWaiting: 64, maxLetters: 4_096, keptMs: MONTH_MS };
+const MAILBOX_LIMITS = { maxWritten: 256, maxWaiting: 64, maxItems: 4_096, keptMs: MONTH_MS };
 
 /** A keeper with encrypted stores and mailboxes, which can roll back to a snapshot. */
 export class SimulatedKeeper {
@@ -60,7 +60,7 @@ export class SimulatedMember {
   /** The unicasts to neighbours that {@link syncAll} has yet to deliver. */
   readonly told: EventOutcome['unicasts'][number][] = [];
   /** The ids of the keeper's stores that this member knows. */
-  readonly shelves: Set<string> = new Set<string>();
+  readonly storeIds: Set<string> = new Set<string>();
   /** The number of `keeper` events, which report that a keeper lost data. */
   warnings = 0;
   core!: GroupCore;
@@ -146,20 +146,20 @@ export class SimulatedMember {
     const withClient = (run: (client: KeeperSync) => void): void => this.act((core) => core.keepers.run(run));
     if (request.keeper !== KEEPER) return;
     if (request.type === 'follow') {
-      this.shelves.add(request.shelf);
-      withClient((client) => client.linked(request.shelf));
-      withClient((client) => client.receivedState(request.shelf, stores.state(request.shelf), nowMs));
-    } else if (request.type === 'close') stores.close(request.shelf);
+      this.storeIds.add(request.storeId);
+      withClient((client) => client.linked(request.storeId));
+      withClient((client) => client.receivedState(request.storeId, stores.state(request.storeId), nowMs));
+    } else if (request.type === 'close') stores.close(request.storeId);
     else if (request.type === 'post') mailboxes.post(this.id, request.post.to, request.post.bytes, nowMs);
     else if (request.type === 'ask')
       withClient((client) =>
-        client.summarized(request.shelf, request.chain, stores.summary(request.shelf, request.chain), nowMs),
+        client.summarized(request.storeId, request.chain, stores.summary(request.storeId, request.chain), nowMs),
       );
     else if (request.type === 'read') {
-      const [items, last] = stores.items(request.shelf, request.chain, request.after);
+      const [items, last] = stores.items(request.storeId, request.chain, request.after);
       withClient((client) => {
-        for (const item of items) client.item(request.shelf, request.chain, item, nowMs);
-        client.ended(request.shelf, request.chain, last, nowMs);
+        for (const item of items) client.item(request.storeId, request.chain, item, nowMs);
+        client.ended(request.storeId, request.chain, last, nowMs);
       });
     } else if (request.type === 'put') {
       const refused = stores.put(this.id, request.put);

@@ -37,7 +37,7 @@ const FRAME_BYTES = 40;
 /** The daily heartbeat traffic of one link: a ping and its answer every 15 s. */
 const PINGS_A_DAY_BYTES = 2 * 30 * 4 * 60 * 24;
 
-export function runDoors(options: ScenarioOptions): ScenarioOutcome<DoorsFigures> {
+export function runRelays(options: ScenarioOptions): ScenarioOutcome<DoorsFigures> {
   const { graph = 'small-world', nodes } = options;
   const random = seededRandom(options.seed);
   const friends = topologyOf(options, graph, random.fork('friends')).targets;
@@ -69,7 +69,7 @@ export function runDoors(options: ScenarioOptions): ScenarioOutcome<DoorsFigures
 function linkedShare(relayNetwork: RelayNetwork, countsRelayed = true): number {
   const friendships = relayNetwork.friendships();
   return (
-    friendships.filter(({ carrier }) => carrier === undefined || (countsRelayed && carrier !== null)).length /
+    friendships.filter(({ relay }) => relay === undefined || (countsRelayed && relay !== null)).length /
     Math.max(1, friendships.length)
   );
 }
@@ -87,20 +87,20 @@ function relayedBytes(
   const keyOf = (one: NodeIndex, other: NodeIndex): number => Math.min(one, other) * size + Math.max(one, other);
   for (const {
     pair: [one, other],
-    carrier,
+    relay,
   } of relayNetwork.friendships()) {
-    if (carrier === null) continue;
+    if (relay === null) continue;
     links[one]!.push(other);
     links[other]!.push(one);
-    if (carrier === undefined) continue;
-    relays.set(keyOf(one, other), carrier);
-    bytes.set(carrier, (bytes.get(carrier) ?? 0) + PINGS_A_DAY_BYTES);
+    if (relay === undefined) continue;
+    relays.set(keyOf(one, other), relay);
+    bytes.set(relay, (bytes.get(relay) ?? 0) + PINGS_A_DAY_BYTES);
   }
   let isTalking = false;
   const onFrame = (from: NodeIndex, to: NodeIndex, length: number): void => {
-    const carrier = isTalking ? relays.get(keyOf(from, to)) : undefined;
-    if (carrier !== undefined)
-      bytes.set(carrier, bytes.get(carrier)! + ((length + FRAME_BYTES) * LINES_A_DAY * size) / messages);
+    const relay = isTalking ? relays.get(keyOf(from, to)) : undefined;
+    if (relay !== undefined)
+      bytes.set(relay, bytes.get(relay)! + ((length + FRAME_BYTES) * LINES_A_DAY * size) / messages);
   };
   const network = gossipNetworkOf({ targets: links, whos: 'mutuals' }, { hops }, random, { onFrame });
   isTalking = true;

@@ -18,7 +18,7 @@ test('whoever sent most loses the oldest files, and what we attached stays', () 
   expect(filesToEvict(new Map(files), 60, last!)).toEqual([first, second]);
 });
 
-test('a film that is larger than the room pushes out nothing of others, and stays until the next one', () => {
+test('a film that is larger than the quota pushes out nothing of others, and stays until the next one', () => {
   const [photo, film, next] = [file(10, ANN), file(500, BOB), file(20, BOB)];
   expect(filesToEvict(new Map([photo, film]), 100, film[0])).toEqual([]);
   expect(filesToEvict(new Map([photo, film, next]), 100, next[0])).toEqual([film[0]]);

@@ -36,7 +36,7 @@ const follower = (heard: string[], name: string): KeeperStoreEvents => ({
 test('a friend with an older version gets one question for all groups', () => {
   const [friend, heard] = [new Friend(), [] as string[]];
   const links = new KeeperLinks(ANN, friend, 'keeper');
-  const ends = ['1', '2', '3'].map((shelf) => links.follow(CAT, shelf, follower(heard, shelf)));
+  const ends = ['1', '2', '3'].map((storeId) => links.follow(CAT, storeId, follower(heard, storeId)));
   friend.open.get('/shelf/1')!.acked('forbidden');
   expect([friend.asked, [...friend.open.keys()]]).toEqual([1, ['/shelf/1']]);
   // Another group asks in the place of one that was closed.
@@ -48,7 +48,7 @@ test('a friend with an older version gets one question for all groups', () => {
   expect(heard).toEqual(['2 linked', '3 linked']);
 });
 
-test('what is no state of a shelf never reaches a group', () => {
+test('what is no state of a store never reaches a group', () => {
   const [friend, heard] = [new Friend(), [] as string[]];
   new KeeperLinks(ANN, friend, 'keeper').follow(CAT, '1', follower(heard, '1'));
   const watcher = friend.open.get('/shelf/1')!;
@@ -70,14 +70,14 @@ test('a reader gets at most two megabytes at once, whatever the keeper sends', (
   expect(friend.open.size).toBe(0);
 });
 
-test('a letter goes to the group that can open it, also if that opens later, and is taken out once it is on disk', () => {
+test('a sealed box goes to the group that can open it, also if that opens later, and is taken out once it is on disk', () => {
   const friend = new Friend();
   const links = new KeeperLinks(ANN, friend, 'keeper');
   links.follow(CAT, '1', follower([], '1'));
   friend.open.get('/shelf/1')!.acked(undefined);
-  const letters = friend.open.get(`/letters/${ANN}`)!;
+  const mailbox = friend.open.get(`/letters/${ANN}`)!;
   const send = (number: number): void =>
-    letters.fact('letter', encodePayload({ number, by: CAT, bytes: Uint8Array.of(number) }));
+    mailbox.fact('letter', encodePayload({ number, by: CAT, bytes: Uint8Array.of(number) }));
   const opened: number[] = [];
   const opens =
     (wanted: number) =>
@@ -114,7 +114,7 @@ test('nothing is asked of a friend whom our user has dropped, so nobody dials th
 test('nothing is asked of a keeper, friend or not, once no group uses it', () => {
   const friend = new Friend();
   const links = new KeeperLinks(ANN, friend, 'keeper');
-  const ends = ['1', '2'].map((shelf) => links.follow(CAT, shelf, follower([], shelf)));
+  const ends = ['1', '2'].map((storeId) => links.follow(CAT, storeId, follower([], storeId)));
   friend.open.get('/shelf/1')!.acked(undefined);
   ends[0]!();
   expect([...friend.open.keys()]).toEqual([`/letters/${ANN}`, '/shelf/2']);

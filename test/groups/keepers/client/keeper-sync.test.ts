@@ -207,7 +207,7 @@ describe('a friend who keeps', () => {
     },
   );
 
-  test('with little room drops the oldest of those who take most, and the rest still arrives', () => {
+  test('with little storage drops the oldest of those who take most, and the rest still arrives', () => {
     const { circle, keeper, people } = friends(2, 40_000);
     const [ann, bob] = people as [Friend, Friend];
     circle.addKeeper(keeper, true);
@@ -233,10 +233,10 @@ describe('a friend who keeps', () => {
     for (let i = 0; i < 20; i += 1) ann.say('x'.repeat(1_000));
     const forgetful: KeeperEndpoint = {
       id: keeper.id,
-      state: (shelf) => keeper.state(shelf),
-      summary: (shelf, chain) => keeper.summary(shelf, chain),
-      items: (shelf, chain, after) => keeper.items(shelf, chain, after),
-      close: (shelf) => keeper.close(shelf),
+      state: (storeId) => keeper.state(storeId),
+      summary: (storeId, chain) => keeper.summary(storeId, chain),
+      items: (storeId, chain, after) => keeper.items(storeId, chain, after),
+      close: (storeId) => keeper.close(storeId),
       put: (src, put) => {
         const refused = keeper.put(src, put);
         keeper.disk.clear();
@@ -272,7 +272,7 @@ describe('a friend who keeps', () => {
     expect(ann.member.traffic.sentBytes).toBeLessThan(1_200_000);
   });
 
-  test('needs little room for a document that changes all the time', () => {
+  test('needs little storage for a document that changes all the time', () => {
     const { circle, keeper, people } = friends(2);
     circle.addKeeper(keeper, true);
     for (let round = 0; round < 10; round += 1) {

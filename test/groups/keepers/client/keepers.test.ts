@@ -84,7 +84,7 @@ describe('a friend who is not in the group', () => {
     await visit(bob, 'Bob', 'Ann: two', 'three');
   });
 
-  test('is named if it adds us only after we have asked for its shelf', async () => {
+  test('is named if it adds us only after we have asked for its store', async () => {
     const world = new Timed();
     const [ann] = await world.group('Ann', 'Bob');
     const cat = await world.device('Cat', { keep: true });
@@ -99,7 +99,7 @@ describe('a friend who is not in the group', () => {
     expect(ann.trip.keepers.map(({ name }) => name)).toEqual(['Cat']);
   });
 
-  test('is not asked for its shelf again when it adds us anew, even if it has no name to tell', async () => {
+  test('is not asked for its store again when it adds us anew, even if it has no name to tell', async () => {
     const world = new Timed();
     const [ann] = await world.group('Ann', 'Bob');
     const cat = await world.device('Cat', { keep: true, name: undefined as never });

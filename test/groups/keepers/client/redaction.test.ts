@@ -23,8 +23,8 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 const SECRET = createHash('sha256').update('secret').digest('base64');
 
 /** The values of all agents whose keys begin like this. */
-async function savedIn(place: StoreLocation, prefix: string): Promise<readonly Uint8Array[]> {
-  const store = await openStore(place, nodeLimits(), Date.now);
+async function savedIn(location: StoreLocation, prefix: string): Promise<readonly Uint8Array[]> {
+  const store = await openStore(location, nodeLimits(), Date.now);
   const states = await Promise.all(store.agents.map((agent) => store.readAgent(agent)));
   await store.close();
   return states.flatMap((state) => [...state!.saved].flatMap(([key, value]) => (key.startsWith(prefix) ? value : [])));
@@ -95,7 +95,7 @@ test('messages in the same item stay, also if the uploader has pruned them', asy
   expect(bob.texts).toEqual(['hello', 'one', 'two', 'three']);
 });
 
-test('a text leaves a closed shelf, although the keeper was offline and the author has restarted since', async () => {
+test('a text leaves a closed store, although the keeper was offline and the author has restarted since', async () => {
   const { world, ann, bob, dan, cat, copies, visit, takeBack } = await circle();
   await ann.say(SECRET);
   await ann.say('after');

@@ -15,13 +15,13 @@ test('a question to a keeper whose link is lost ends with the link', () => {
       events = on;
       return () => undefined;
     },
-    ask: (_keeper: PeerId, shelf: string) => () => void ended.push(shelf),
+    ask: (_keeper: PeerId, storeId: string) => () => void ended.push(storeId),
   };
   const port = { our: ANN, keepers, members: keepers, runEvent: () => undefined } as unknown as KeeperAdapterPort;
   const talk = new StoreRequests(port);
-  talk.perform({ type: 'ask', keeper: DAN, shelf: 'another', chain: 'log' });
-  talk.perform({ type: 'follow', keeper: CAT, shelf: 'trip', isInside: false });
-  talk.perform({ type: 'ask', keeper: CAT, shelf: 'trip', chain: 'log' });
+  talk.perform({ type: 'ask', keeper: DAN, storeId: 'another', chain: 'log' });
+  talk.perform({ type: 'follow', keeper: CAT, storeId: 'trip', isInside: false });
+  talk.perform({ type: 'ask', keeper: CAT, storeId: 'trip', chain: 'log' });
   events!.lost();
   expect(ended).toEqual(['trip']);
 });

@@ -15,8 +15,8 @@ import { encodePayload } from '../../../../src/marks/payload.ts';
 import { idOf } from '../../support/members.ts';
 
 const [ANN, BOB, CAT] = [idOf(1), idOf(2), idOf(3)];
-const SHELF = storeKeysAt(CAT, new Uint8Array(32));
-const CHAIN = SHELF.chain('log');
+const STORE = storeKeysAt(CAT, new Uint8Array(32));
+const CHAIN = STORE.chain('log');
 
 /** A difference with one message of Ann. */
 function differenceOf(number: number): Uint8Array {
@@ -39,7 +39,7 @@ class Uploader {
   start(): Uploads {
     const save = (key: string, value: unknown): void =>
       void (value === undefined ? this.saved.delete(key) : this.saved.set(key, value));
-    const port = { our: ANN, now: () => this.nowMs, save, storeIdAt: () => (this.isCurrent ? SHELF.id : 'next') };
+    const port = { our: ANN, now: () => this.nowMs, save, storeIdAt: () => (this.isCurrent ? STORE.id : 'next') };
     return new Uploads({ ...port, redact: (job) => void this.jobs.push(job) }, this.saved);
   }
 
@@ -47,7 +47,7 @@ class Uploader {
   put(message: number, parts = 1): void {
     const difference = differenceOf(message);
     const content = concat([Uint8Array.of(0, parts), difference]);
-    const where = { keeper: CAT, shelf: SHELF.id, chain: CHAIN, number: this.items.length + 1 };
+    const where = { keeper: CAT, shelf: STORE.id, chain: CHAIN, number: this.items.length + 1 };
     const item = writeItem({ before: undefined, isWhole: false, content });
     this.items.push(this.uploads.seal(item, { ...where, part: 0, parts, delta: difference }));
   }
@@ -102,7 +102,7 @@ test('a redaction reads one span of a long chain, and uploads one item', async (
   const ann = new Uploader();
   for (let number = 1; number <= 600; number += 1) ann.put(number);
   ann.uploads.erased(ANN, 300);
-  expect(ann.saved.get(`keeper-uploads/${SHELF.id}/1`)).toMatchObject({ from: 256, to: 511 });
+  expect(ann.saved.get(`keeper-uploads/${STORE.id}/1`)).toMatchObject({ from: 256, to: 511 });
   expect([await ann.redact(), ann.replaced, ann.look()]).toEqual(['done', [300], undefined]);
   expect([ann.texts.length, ann.texts.includes('text 300')]).toEqual([599, false]);
 });
@@ -116,7 +116,7 @@ test("an erasure from before the keepers' code had loaded is made up for", async
   expect([ann.texts, ann.saved.size]).toEqual([[], 1]);
 });
 
-test.each(['another item follows', 'its shelf is closed'])('a broken upload is blanked once %s', async (how) => {
+test.each(['another item follows', 'its store is closed'])('a broken upload is blanked once %s', async (how) => {
   const ann = new Uploader();
   ann.put(1, 2);
   ann.uploads.erased(ANN, 1);

@@ -17,7 +17,7 @@ import { openStore } from '../../../../src/store/open-store.ts';
 import type { Store } from '../../../../src/store/store.ts';
 import { spawnFixture } from '../../../support/child.ts';
 import { filesWith } from '../../../support/raw-files.ts';
-import { bowlOf, CHAIN, FRIEND, itemNumber, SHELF } from './fixtures/items.ts';
+import { bowlOf, CHAIN, FRIEND, itemNumber, STORE } from './fixtures/items.ts';
 
 const STRANGER = '0'.repeat(64) as PeerId;
 const DAY_MS = 86_400_000;
@@ -72,8 +72,8 @@ class Keeper {
     await this.#agent.onWake!('/tidy', bowlOf(FRIEND, this.nowMs));
   }
 
-  async chain(shelf: string = SHELF, chain: string = CHAIN): Promise<KeeperStoreState['chains'][string] | undefined> {
-    const [state] = (await this.watch(`/shelf/${shelf}`)) as [KeeperStoreState];
+  async chain(storeId: string = STORE, chain: string = CHAIN): Promise<KeeperStoreState['chains'][string] | undefined> {
+    const [state] = (await this.watch(`/shelf/${storeId}`)) as [KeeperStoreState];
     return state.chains[chain];
   }
 }
@@ -82,7 +82,7 @@ function put(number: number, given: Partial<Put> = {}): Put {
   const after = number === 1 ? '' : hashOfItem(itemNumber(number - 1));
   const item = itemNumber(number);
   return {
-    shelf: SHELF,
+    shelf: STORE,
     chain: CHAIN,
     after,
     item,
@@ -105,34 +105,34 @@ test('a keeper that was killed in a write has a whole chain, with everything tha
   expect([tip, mark]).toEqual([hashOfItem(itemNumber(number)), `${number}`]);
   const items: Uint8Array[] = [];
   while (items.length < number) {
-    const [...found] = await keeper.watch(`/shelf/${SHELF}/${CHAIN}/${items.length}`);
+    const [...found] = await keeper.watch(`/shelf/${STORE}/${CHAIN}/${items.length}`);
     expect(found.pop()).toBe(items.length + found.length);
     items.push(...(found as Uint8Array[]));
   }
   expect(items.map(hashOfItem)).toEqual(items.map((_, i) => hashOfItem(itemNumber(i + 1))));
-  expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}`)).toEqual([itemNumber(number).slice(0, 100)]);
+  expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}`)).toEqual([itemNumber(number).slice(0, 100)]);
   expect(await keeper.poke('put', put(number + 1))).toBeUndefined();
 });
 
-test('only friends can begin a shelf, and whoever knows it can use it', async () => {
+test('only friends can begin a store, and whoever knows it can use it', async () => {
   const { keeper } = await Keeper.open(await place());
   expect(await keeper.poke('put', put(1), STRANGER)).toBe('forbidden');
   expect(await keeper.poke('put', put(1))).toBeUndefined();
   expect(await keeper.poke('put', put(2), STRANGER)).toBeUndefined();
-  expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}/1`, STRANGER)).toEqual([itemNumber(2), 2]);
+  expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/1`, STRANGER)).toEqual([itemNumber(2), 2]);
   expect(keeper.kept).toMatchObject({ friends: 1, shelves: 1 });
 });
 
-test('members use a shelf that their group has at one of them, and nobody else does, whoever knows it', async () => {
+test('members use a store that their group has at one of them, and nobody else does, whoever knows it', async () => {
   const store = await openStore({ dir: await place() }, nodeLimits(), Date.now);
   ended.push(() => store.close());
-  const agent = keeperForMembers(store, { mayUse: (peer, shelf) => peer === FRIEND && shelf === SHELF });
+  const agent = keeperForMembers(store, { mayUse: (peer, storeId) => peer === FRIEND && storeId === STORE });
   await agent.onLoad!(bowlOf(FRIEND));
   expect(agent.open).toEqual({ pokes: ['put'], paths: ['/shelf'] });
   const answers = [FRIEND, STRANGER].map(async (peer) => [
     await agent.onPoke!({ mark: 'put', data: put(1) }, bowlOf(peer)),
-    await agent.onWatch!(`/shelf/${SHELF}`, bowlOf(peer)),
-    await agent.onWatch!(`/shelf/${SHELF}/${CHAIN}/0`, bowlOf(peer)),
+    await agent.onWatch!(`/shelf/${STORE}`, bowlOf(peer)),
+    await agent.onWatch!(`/shelf/${STORE}/${CHAIN}/0`, bowlOf(peer)),
   ]);
   const [friend, stranger] = await Promise.all(answers);
   const types = (effects: unknown): unknown => listOf(effects as Effect[]).map(({ type }) => type);
@@ -140,14 +140,14 @@ test('members use a shelf that their group has at one of them, and nobody else d
   expect(stranger).toEqual(Array(3).fill({ type: 'refuse', reason: 'forbidden' }));
 });
 
-test('a put after another item than the last one is refused, as are all on a closed shelf', async () => {
+test('a put after another item than the last one is refused, as are all in a closed store', async () => {
   const { keeper } = await Keeper.open(await place());
   await keeper.poke('put', put(1));
   expect(await keeper.poke('put', put(1))).toBe('behind');
   expect(await keeper.poke('put', put(3))).toBe('behind');
-  await keeper.poke('close', SHELF);
+  await keeper.poke('close', STORE);
   expect(await keeper.poke('put', put(2))).toBe('closed');
-  expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)).toEqual([itemNumber(1), 1]);
+  expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)).toEqual([itemNumber(1), 1]);
 });
 
 test.each([
@@ -165,32 +165,32 @@ test.each([
   expect(await keeper.poke(mark, data)).toBe('bad-form');
 });
 
-test('items that a newer one replaces stay for a day, so nobody can empty a shelf', async () => {
+test('items that a newer one replaces stay for a day, so nobody can empty a store', async () => {
   const { keeper } = await Keeper.open(await place());
   for (const number of [1, 2]) await keeper.poke('put', put(number));
   await keeper.poke('put', put(3, { whole: 1 }));
-  expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)).toHaveLength(4);
+  expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)).toHaveLength(4);
   keeper.nowMs += DAY_MS - 1_000;
   await keeper.tidy();
-  expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)).toHaveLength(4);
+  expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)).toHaveLength(4);
   keeper.nowMs += 2_000;
   await keeper.tidy();
-  expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)).toEqual([itemNumber(3), 3]);
+  expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)).toEqual([itemNumber(3), 3]);
   expect(await keeper.chain()).toEqual([3, hashOfItem(itemNumber(3)), '3', itemNumber(3).length, false]);
 });
 
-test('a shelf goes that nobody has used for a month, also from the disk', async () => {
+test('a store goes that nobody has used for a month, also from the disk', async () => {
   const dir = await place();
   const { keeper, store } = await Keeper.open(dir);
   await keeper.poke('put', put(1));
   keeper.nowMs += 20 * DAY_MS;
-  await keeper.watch(`/shelf/${SHELF}`);
-  await keeper.watch(`/shelf/${SHELF}/${CHAIN}`);
-  keeper.leave(`/shelf/${SHELF}/${CHAIN}`);
+  await keeper.watch(`/shelf/${STORE}`);
+  await keeper.watch(`/shelf/${STORE}/${CHAIN}`);
+  keeper.leave(`/shelf/${STORE}/${CHAIN}`);
   // A member who is online all the time follows it on one link.
   keeper.nowMs += 40 * DAY_MS;
   await keeper.tidy();
-  keeper.leave(`/shelf/${SHELF}`);
+  keeper.leave(`/shelf/${STORE}`);
   keeper.nowMs += 20 * DAY_MS;
   await keeper.tidy();
   expect(keeper.kept).toMatchObject({ shelves: 1 });
@@ -200,7 +200,7 @@ test('a shelf goes that nobody has used for a month, also from the disk', async 
   expect((await store.readAgent('hearsay/kept'))?.saved).toEqual(new Map());
 });
 
-test('without room, the largest chain loses its oldest items, and its readers learn that', async () => {
+test('past the quota, the largest chain loses its oldest items, and its readers learn that', async () => {
   const dir = await place();
   const limits = { maxBytes: 100_000 };
   const { keeper, store } = await Keeper.open(dir, limits);
@@ -210,8 +210,8 @@ test('without room, the largest chain loses its oldest items, and its readers le
   expect(bytes).toBeLessThanOrEqual(100_000);
   expect(bytes).toBeGreaterThan(60_000);
   expect((await keeper.chain())![4]).toBe(true);
-  expect((await keeper.chain(SHELF, 'a'.repeat(16)))![4]).toBe(false);
-  const found = await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`);
+  expect((await keeper.chain(STORE, 'a'.repeat(16)))![4]).toBe(false);
+  const found = await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`);
   expect(found.at(-2)).toEqual(itemNumber(30));
   await store.close();
   const again = await Keeper.open(dir, limits);
@@ -219,59 +219,59 @@ test('without room, the largest chain loses its oldest items, and its readers le
   expect(await again.keeper.chain()).toEqual(await keeper.chain());
 });
 
-test('a member who fills a shelf loses the oldest items, and the others keep theirs', async () => {
+test('a member who fills a store loses the oldest items, and the others keep theirs', async () => {
   const { keeper } = await Keeper.open(await place(), { maxBytes: 300_000 });
   await keeper.poke('put', put(1));
   for (let number = 2; number <= 10; number += 1) await keeper.poke('put', put(number));
-  const { length } = await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`);
+  const { length } = await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`);
   // Each of hers is smaller than that chain.
   for (let i = 10; i < 60; i += 1) await keeper.poke('put', put(1, { chain: `${i}`.repeat(8) }), STRANGER);
   expect((keeper.kept as { bytes: number }).bytes).toBeGreaterThan(250_000);
-  expect(await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)).toHaveLength(length);
+  expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)).toHaveLength(length);
 });
 
-test('a letter waits for its receiver alone, who takes it out', async () => {
+test('a sealed box waits for its receiver alone, who takes it out', async () => {
   const dir = await place();
   const { keeper, store } = await Keeper.open(dir);
   const bytes = Uint8Array.of(1, 2, 3);
   expect(await keeper.poke('post', { to: STRANGER, bytes, shelf: '' })).toBeUndefined();
-  expect(await keeper.poke('post', { to: FRIEND, bytes, shelf: SHELF }, STRANGER)).toBe('forbidden');
+  expect(await keeper.poke('post', { to: FRIEND, bytes, shelf: STORE }, STRANGER)).toBe('forbidden');
   await keeper.poke('put', put(1));
-  expect(await keeper.poke('post', { to: FRIEND, bytes, shelf: SHELF }, STRANGER)).toBeUndefined();
+  expect(await keeper.poke('post', { to: FRIEND, bytes, shelf: STORE }, STRANGER)).toBeUndefined();
   expect(await keeper.watch(`/letters/${STRANGER}`, FRIEND)).toEqual([{ type: 'refuse', reason: 'no-such-path' }]);
   await store.close();
   const { keeper: later } = await Keeper.open(dir);
-  const [letter] = (await later.watch(`/letters/${STRANGER}`, STRANGER)) as [MailboxItem];
-  expect(letter).toEqual({ number: expect.any(Number), by: FRIEND, bytes });
-  await later.poke('took', [letter.number], FRIEND);
+  const [box] = (await later.watch(`/letters/${STRANGER}`, STRANGER)) as [MailboxItem];
+  expect(box).toEqual({ number: expect.any(Number), by: FRIEND, bytes });
+  await later.poke('took', [box.number], FRIEND);
   expect(await later.watch(`/letters/${STRANGER}`, STRANGER)).toHaveLength(1);
-  await later.poke('took', [letter.number], STRANGER);
+  await later.poke('took', [box.number], STRANGER);
   expect(await later.watch(`/letters/${STRANGER}`, STRANGER)).toEqual([]);
   expect(await later.watch(`/letters/${FRIEND}`)).toHaveLength(1);
 });
 
-test('a letter waits for years, and its receiver may answer it without knowing a shelf', async () => {
+test('a sealed box waits for years, and its receiver may answer it without knowing a store', async () => {
   const { keeper } = await Keeper.open(await place());
-  const answer = { to: FRIEND, bytes: Uint8Array.of(2), shelf: SHELF };
+  const answer = { to: FRIEND, bytes: Uint8Array.of(2), shelf: STORE };
   await keeper.poke('post', { to: STRANGER, bytes: Uint8Array.of(1), shelf: '' });
   keeper.nowMs += 1_000 * DAY_MS;
   await keeper.tidy();
   await keeper.poke('took', [7], STRANGER);
   expect(await keeper.poke('post', answer, STRANGER)).toBe('forbidden');
-  const [letter] = (await keeper.watch(`/letters/${STRANGER}`, STRANGER)) as [MailboxItem];
-  await keeper.poke('took', [letter.number], STRANGER);
+  const [box] = (await keeper.watch(`/letters/${STRANGER}`, STRANGER)) as [MailboxItem];
+  await keeper.poke('took', [box.number], STRANGER);
   expect(await keeper.poke('post', answer, STRANGER)).toBeUndefined();
 });
 
-test('only the uploader replaces an item, also on a closed shelf, and only by one of the same length', async () => {
+test('only the uploader replaces an item, also in a closed store, and only by one of the same length', async () => {
   const dir = await place();
   const { keeper, store } = await Keeper.open(dir);
   const salt = 'a'.repeat(32);
   const [before, item] = [Uint8Array.from([...nonceOf(FRIEND, salt), ...randomBytes(36)]), new Uint8Array(48).fill(7)];
   await keeper.poke('put', put(1, { item: before }));
-  await keeper.poke('close', SHELF);
+  await keeper.poke('close', STORE);
   const state = await keeper.chain();
-  const replacement = { shelf: SHELF, chain: CHAIN, number: 1, salt, item };
+  const replacement = { shelf: STORE, chain: CHAIN, number: 1, salt, item };
   expect([
     await keeper.poke('replace', replacement, STRANGER),
     await keeper.poke('replace', { ...replacement, salt: 'b'.repeat(32) }),
@@ -281,7 +281,7 @@ test('only the uploader replaces an item, also on a closed shelf, and only by on
   ]).toEqual(['not-yours', 'not-yours', 'not-yours', 'bad-form', 'bad-form']);
   expect(filesWith(dir, before)).not.toEqual([]);
   expect(await keeper.poke('replace', replacement)).toBeUndefined();
-  const [found] = (await keeper.watch(`/shelf/${SHELF}/${CHAIN}/0`)) as [Uint8Array];
+  const [found] = (await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)) as [Uint8Array];
   expect([Uint8Array.from(found), await keeper.chain()]).toEqual([item, state]);
   await store.close();
   expect(filesWith(dir, before)).toEqual([]);
@@ -294,7 +294,7 @@ test.each(['released', 'expired'])("the bytes of a file that is %s leave the kee
   await keeper.poke('put', put(1, { chain: '0'.repeat(16), item }));
   expect(filesWith(dir, item)).not.toEqual([]);
   keeper.nowMs += 31 * DAY_MS;
-  await (how === 'released' ? keeper.poke('release', SHELF) : keeper.tidy());
+  await (how === 'released' ? keeper.poke('release', STORE) : keeper.tidy());
   await store.close();
   expect(filesWith(dir, item)).toEqual([]);
 });

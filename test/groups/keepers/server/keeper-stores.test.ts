@@ -10,42 +10,42 @@ import type {
 } from '../../../../src/groups/keepers/server/keeper-stores.ts';
 import { FILE_CHAIN } from '../../../../src/groups/keepers/server/wire.ts';
 
-test('all devices of a person have one share of the room', () => {
-  const shelves = new KeeperStores({ ...KEEPER_STORE_LIMITS, maxBytes: 12_000 }, [], (device) =>
+test('all devices of a person have one share of the quota', () => {
+  const stores = new KeeperStores({ ...KEEPER_STORE_LIMITS, maxBytes: 12_000 }, [], (device) =>
     device.replace(/'.*/, ''),
   );
   const put = (by: string, item: string, after: string, bytes: number): void => {
     const given = { shelf: by, chain: 'log', after, item: new Uint8Array(bytes), summary: new Uint8Array(0), mark: '' };
-    expect(typeof shelves.put(by as PeerId, () => true, { ...given, whole: 0 }, item, 0)).toBe('object');
+    expect(typeof stores.put(by as PeerId, () => true, { ...given, whole: 0 }, item, 0)).toBe('object');
   };
   put("Ann's phone", '1', '', 3_000);
   put("Ann's laptop", '1', '', 3_000);
   put('Bob', '1', '', 2_000);
-  expect(shelves.friends).toBe(2);
+  expect(stores.friends).toBe(2);
   put('Bob', '2', '1', 2_500);
   put('Bob', '3', '2', 500);
-  const left = (by: string): readonly number[] => shelves.after(by, 'log', 0);
+  const left = (by: string): readonly number[] => stores.after(by, 'log', 0);
   expect([left('Bob'), left("Ann's phone").length + left("Ann's laptop").length]).toEqual([[1, 2, 3], 1]);
 });
 
-test('if the keeper drops the friend who began a shelf, another friend takes it over, and a stranger cannot', () => {
-  const shelves = new KeeperStores(KEEPER_STORE_LIMITS);
+test('if the keeper drops the friend who began a store, another friend takes it over, and a stranger cannot', () => {
+  const stores = new KeeperStores(KEEPER_STORE_LIMITS);
   const put = (by: string, item: string, after: string, friends: readonly string[]): unknown => {
     const given = { shelf: 'trip', chain: 'log', after, item: new Uint8Array(9), summary: new Uint8Array(0), mark: '' };
-    return shelves.put(by as PeerId, (peer) => friends.includes(peer), { ...given, whole: 0 }, item, 0);
+    return stores.put(by as PeerId, (peer) => friends.includes(peer), { ...given, whole: 0 }, item, 0);
   };
   put('Ann', '1', '', ['Ann', 'Bob']);
-  const before = shelves.bytes;
+  const before = stores.bytes;
   expect(put('Dan', '2', '1', ['Bob'])).toBe('forbidden');
   expect(put('Bob', '2', '1', ['Bob'])).toMatchObject({
     changes: expect.arrayContaining([{ key: 'shelf/trip', value: ['Bob', 0, false] }]),
   });
   expect(typeof put('Dan', '3', '2', ['Bob'])).toBe('object');
-  expect([shelves.friends, shelves.bytes]).toEqual([1, before + 2 * (9 + 128)]);
+  expect([stores.friends, stores.bytes]).toEqual([1, before + 2 * (9 + 128)]);
 });
 
-test('after a restart everything stands in its place, in whatever order the disk gives it', () => {
-  const shelves = new KeeperStores(KEEPER_STORE_LIMITS);
+test('after a restart everything stands in its position, in whatever order the disk gives it', () => {
+  const stores = new KeeperStores(KEEPER_STORE_LIMITS);
   const disk = new Map<string, KeeperRecord>();
   const put = (chain: string, number: number): void => {
     const [item, summary] = [new Uint8Array(number), new Uint8Array(number === 12 ? 7 : 0)];
@@ -58,7 +58,7 @@ test('after a restart everything stands in its place, in whatever order the disk
       mark: '',
       whole: 0,
     };
-    const outcome = shelves.put('Ann' as PeerId, () => true, given, `${number}`, 0) as KeeperOutcome;
+    const outcome = stores.put('Ann' as PeerId, () => true, given, `${number}`, 0) as KeeperOutcome;
     for (const { key, value } of outcome.changes)
       disk.set(key, { key, value, bytes: value instanceof Uint8Array ? value.length : 9 });
   };
@@ -67,28 +67,36 @@ test('after a restart everything stands in its place, in whatever order the disk
     KEEPER_STORE_LIMITS,
     [...disk.values()].sort((a, b) => (a.key < b.key ? -1 : 1)),
   );
-  expect([again.bytes, again.state('trip')]).toEqual([shelves.bytes, shelves.state('trip')]);
+  expect([again.bytes, again.state('trip')]).toEqual([stores.bytes, stores.state('trip')]);
   expect(again.after('trip', 'map', 8)).toEqual([9, 10, 11, 12]);
 });
 
 /** A keeper whose clock moves on with each put. A shelf whose name ends in `.jpg` holds a file. */
 class Filling {
-  shelves: KeeperStores;
+  stores: KeeperStores;
   readonly #limits: KeeperStoreLimits;
   readonly #disk = new Map<string, KeeperRecord>();
   #nowMs = 0;
 
   constructor(limits: Partial<KeeperStoreLimits>) {
     this.#limits = { ...KEEPER_STORE_LIMITS, ...limits };
-    this.shelves = new KeeperStores(this.#limits);
+    this.stores = new KeeperStores(this.#limits);
   }
 
-  put(by: string, shelf: string, bytes: number): string | undefined {
-    const chain = shelf.endsWith('.jpg') ? FILE_CHAIN : 'log';
-    const after = this.shelves.state(shelf).chains[chain]?.[1] ?? '';
-    const put = { shelf, chain, after, item: new Uint8Array(bytes), summary: new Uint8Array(0), mark: '', whole: 0 };
+  put(by: string, storeId: string, bytes: number): string | undefined {
+    const chain = storeId.endsWith('.jpg') ? FILE_CHAIN : 'log';
+    const after = this.stores.state(storeId).chains[chain]?.[1] ?? '';
+    const put = {
+      shelf: storeId,
+      chain,
+      after,
+      item: new Uint8Array(bytes),
+      summary: new Uint8Array(0),
+      mark: '',
+      whole: 0,
+    };
     this.#nowMs += 1;
-    const outcome = this.shelves.put(by as PeerId, () => true, put, `${this.#nowMs}`, this.#nowMs);
+    const outcome = this.stores.put(by as PeerId, () => true, put, `${this.#nowMs}`, this.#nowMs);
     if (typeof outcome === 'string') return outcome;
     for (const { key, value } of outcome.changes)
       if (value === undefined) this.#disk.delete(key);
@@ -97,12 +105,12 @@ class Filling {
   }
 
   restart(): void {
-    this.shelves = new KeeperStores(this.#limits, [...this.#disk.values()].reverse());
+    this.stores = new KeeperStores(this.#limits, [...this.#disk.values()].reverse());
   }
 
-  /** Those of the shelves that have an item. */
+  /** Those of the stores that have an item. */
   left(...names: readonly string[]): readonly string[] {
-    return names.filter((name) => [FILE_CHAIN, 'log'].some((chain) => this.shelves.after(name, chain, 0).length > 0));
+    return names.filter((name) => [FILE_CHAIN, 'log'].some((chain) => this.stores.after(name, chain, 0).length > 0));
   }
 }
 
@@ -122,28 +130,28 @@ test('a file that has no room beside the messages goes whole, and its writer lea
   keeper.put('Ann', 'trip', 30_000);
   expect([1, 2, 3].map(() => keeper.put('Ann', 'a.jpg', 12_000))).toEqual([undefined, undefined, 'closed']);
   expect(keeper.left('trip', 'a.jpg')).toEqual(['trip']);
-  expect(keeper.shelves.state('a.jpg')).toEqual({ isClosed: true, chains: {} });
+  expect(keeper.stores.state('a.jpg')).toEqual({ isClosed: true, chains: {} });
 });
 
 test('without files, the messages from before a new secret go first', () => {
   const keeper = new Filling({ maxBytes: 50_000 });
   keeper.put('Ann', 'old', 15_000);
-  keeper.shelves.close('old');
+  keeper.stores.close('old');
   for (const bytes of [20_000, 20_000]) keeper.put('Ann', 'new', bytes);
-  expect([keeper.left('old'), keeper.shelves.after('new', 'log', 0)]).toEqual([[], [1, 2]]);
+  expect([keeper.left('old'), keeper.stores.after('new', 'log', 0)]).toEqual([[], [1, 2]]);
 });
 
-test('small files give up their shelves for those of groups, and groups for nothing', () => {
-  const keeper = new Filling({ maxShelves: 3 });
+test('small files give up their stores for those of groups, and groups for nothing', () => {
+  const keeper = new Filling({ maxStores: 3 });
   for (const name of ['1.jpg', '2.jpg', 'trip', 'home']) expect(keeper.put('Ann', name, 9)).toBeUndefined();
   expect(keeper.left('1.jpg', '2.jpg', 'trip', 'home')).toEqual(['2.jpg', 'trip', 'home']);
   expect([keeper.put('Ann', 'club', 9), keeper.put('Ann', '3.jpg', 9)]).toEqual([undefined, 'full']);
 });
 
-test('only the person who put a file there can delete it, and nobody can delete the shelf of a group', () => {
+test('only the person who put a file there can delete it, and nobody can delete the store of a group', () => {
   const keeper = new Filling({});
   for (const name of ['trip', 'a.jpg']) keeper.put('Ann', name, 9);
-  const release = (by: string, shelf: string): unknown => keeper.shelves.release(by as PeerId, shelf);
+  const release = (by: string, storeId: string): unknown => keeper.stores.release(by as PeerId, storeId);
   expect([release('Mal', 'a.jpg'), release('Ann', 'trip'), release('Mal', 'b.jpg')]).toEqual([
     'not-yours',
     'not-yours',

@@ -28,19 +28,19 @@ const profile = (by: PeerId, person: PeerId, name: string, at = 1): SignedV1Stat
   said(by, { type: 'profile', person, name, at });
 
 /** Ann made the group. */
-function rollOf(...statements: SignedV1Statement[]): V1Roster {
-  const roll = new V1Roster(ANN);
-  roll.learn(statements);
-  return roll;
+function rosterOf(...statements: SignedV1Statement[]): V1Roster {
+  const roster = new V1Roster(ANN);
+  roster.learn(statements);
+  return roster;
 }
 
 /** Removes a device as that member sees the group now. */
-function remove(roll: V1Roster, by: PeerId, device: PeerId, upTo = 5, secret = ''): SignedV1Statement {
-  return said(by, roll.removal(device, upTo, secret));
+function remove(roster: V1Roster, by: PeerId, device: PeerId, upTo = 5, secret = ''): SignedV1Statement {
+  return said(by, roster.removal(device, upTo, secret));
 }
 
-const inside = (roll: V1Roster): string =>
-  [...roll.members.values()]
+const inside = (roster: V1Roster): string =>
+  [...roster.members.values()]
     .filter(({ isIn }) => isIn)
     .map(({ device }) => device[0])
     .sort()
@@ -48,55 +48,55 @@ const inside = (roll: V1Roster): string =>
 
 describe('members', () => {
   test('the creator is in, and so is everyone whom a member let in', () => {
-    expect(inside(rollOf(add(ANN, BOB), add(BOB, CAT)))).toBe('abc');
+    expect(inside(rosterOf(add(ANN, BOB), add(BOB, CAT)))).toBe('abc');
   });
 
   test('a stranger lets nobody in, and such a statement is dropped', () => {
-    const roll = rollOf(add(EVE, DAN));
-    expect(inside(roll)).toBe('a');
-    expect(roll.statements).toEqual([]);
+    const roster = rosterOf(add(EVE, DAN));
+    expect(inside(roster)).toBe('a');
+    expect(roster.statements).toEqual([]);
   });
 
   test('only those above can remove somebody, so no two can remove each other', () => {
-    const roll = rollOf(add(ANN, BOB), add(BOB, CAT), add(ANN, DAN));
+    const roster = rosterOf(add(ANN, BOB), add(BOB, CAT), add(ANN, DAN));
     expect([
-      roll.canRemove(ANN, CAT),
-      roll.canRemove(BOB, CAT),
-      roll.canRemove(CAT, BOB),
-      roll.canRemove(DAN, CAT),
-      roll.canRemove(BOB, ANN),
+      roster.canRemove(ANN, CAT),
+      roster.canRemove(BOB, CAT),
+      roster.canRemove(CAT, BOB),
+      roster.canRemove(DAN, CAT),
+      roster.canRemove(BOB, ANN),
     ]).toEqual([true, true, false, false, false]);
     for (const [by, device] of [
       [CAT, BOB],
       [DAN, CAT],
       [BOB, ANN],
     ] as const) {
-      roll.learn([remove(roll, by, device)]);
-      expect(inside(roll)).toBe('abcd');
+      roster.learn([remove(roster, by, device)]);
+      expect(inside(roster)).toBe('abcd');
     }
-    roll.learn([remove(roll, ANN, CAT, 7)]);
-    expect(inside(roll)).toBe('abd');
-    expect([CAT, BOB, EVE].map((one) => roll.members.get(one)?.upTo)).toEqual([7, Infinity, undefined]);
+    roster.learn([remove(roster, ANN, CAT, 7)]);
+    expect(inside(roster)).toBe('abd');
+    expect([CAT, BOB, EVE].map((one) => roster.members.get(one)?.upTo)).toEqual([7, Infinity, undefined]);
   });
 
   test('those whom a removed member let in stay, but not those whom it lets in later with an earlier date', () => {
-    const roll = rollOf(add(ANN, BOB), add(BOB, CAT));
-    roll.learn([remove(roll, ANN, BOB)]);
-    roll.learn([add(BOB, EVE)]);
-    expect(inside(roll)).toBe('ac');
+    const roster = rosterOf(add(ANN, BOB), add(BOB, CAT));
+    roster.learn([remove(roster, ANN, BOB)]);
+    roster.learn([add(BOB, EVE)]);
+    expect(inside(roster)).toBe('ac');
   });
 
   test('what a member removed stays removed when that member leaves, and it has no power afterwards', () => {
-    const roll = rollOf(add(ANN, BOB), add(BOB, CAT), add(CAT, DAN));
-    roll.learn([remove(roll, BOB, DAN)]);
-    roll.learn([remove(roll, BOB, BOB)]);
-    expect(inside(roll)).toBe('ac');
-    roll.learn([remove(roll, BOB, CAT)]);
-    expect(inside(roll)).toBe('ac');
+    const roster = rosterOf(add(ANN, BOB), add(BOB, CAT), add(CAT, DAN));
+    roster.learn([remove(roster, BOB, DAN)]);
+    roster.learn([remove(roster, BOB, BOB)]);
+    expect(inside(roster)).toBe('ac');
+    roster.learn([remove(roster, BOB, CAT)]);
+    expect(inside(roster)).toBe('ac');
   });
 
   test('a removal that crosses an invitation: whom the removed member let in meanwhile is out', () => {
-    const [ann, bob] = [rollOf(add(ANN, BOB)), new V1Roster(ANN)];
+    const [ann, bob] = [rosterOf(add(ANN, BOB)), new V1Roster(ANN)];
     bob.learn(ann.statements);
     bob.learn([add(BOB, CAT)]);
     ann.learn([remove(ann, ANN, BOB)]);
@@ -106,72 +106,72 @@ describe('members', () => {
   });
 
   test('somebody who left can be let in again, even by a friend of his own, and cannot remove that friend', () => {
-    const roll = rollOf(add(ANN, BOB), add(BOB, CAT));
-    roll.learn([remove(roll, BOB, BOB, 3)]);
-    expect(roll.members.get(BOB)?.upTo).toBe(3);
-    roll.learn([add(CAT, BOB)]);
-    expect([inside(roll), roll.members.get(BOB)?.upTo, roll.canRemove(BOB, CAT), roll.canRemove(CAT, BOB)]).toEqual([
-      'abc',
-      Infinity,
-      false,
-      true,
-    ]);
-    roll.learn([remove(roll, BOB, CAT)]);
-    expect(inside(roll)).toBe('abc');
+    const roster = rosterOf(add(ANN, BOB), add(BOB, CAT));
+    roster.learn([remove(roster, BOB, BOB, 3)]);
+    expect(roster.members.get(BOB)?.upTo).toBe(3);
+    roster.learn([add(CAT, BOB)]);
+    expect([
+      inside(roster),
+      roster.members.get(BOB)?.upTo,
+      roster.canRemove(BOB, CAT),
+      roster.canRemove(CAT, BOB),
+    ]).toEqual(['abc', Infinity, false, true]);
+    roster.learn([remove(roster, BOB, CAT)]);
+    expect(inside(roster)).toBe('abc');
   });
 
-  test('one person fills 32 places at most, and removing the person frees them', () => {
+  test('one person holds 32 grants at most, and removing the person frees them', () => {
     const fakes = Array.from({ length: 3 * MAX_ADMITTED }, (_, i) =>
       add(EVE, i.toString(16).padStart(64, '0') as PeerId),
     );
-    const roll = rollOf(add(ANN, EVE), ...fakes);
-    expect(inside(roll)).toHaveLength(2 + MAX_ADMITTED);
-    expect([roll.canAdd(EVE), roll.canAdd(ANN), roll.canAdd(BOB)]).toEqual([false, true, false]);
-    const accomplices = roll.removal(EVE, 0, '');
-    roll.learn([said(ANN, { ...accomplices, keeps: [] })]);
-    expect(inside(roll)).toBe('a');
+    const roster = rosterOf(add(ANN, EVE), ...fakes);
+    expect(inside(roster)).toHaveLength(2 + MAX_ADMITTED);
+    expect([roster.canAdd(EVE), roster.canAdd(ANN), roster.canAdd(BOB)]).toEqual([false, true, false]);
+    const accomplices = roster.removal(EVE, 0, '');
+    roster.learn([said(ANN, { ...accomplices, keeps: [] })]);
+    expect(inside(roster)).toBe('a');
   });
 });
 
 describe('people', () => {
   test('a device belongs to the person who let it in only if both say so', () => {
     const own = add(ANN, PHONE, true);
-    expect(rollOf(own).members.get(PHONE)?.person).toBe(PHONE);
-    expect(rollOf(own, profile(PHONE, ANN, 'Ann')).members.get(PHONE)?.person).toBe(ANN);
-    expect(rollOf(add(ANN, PHONE), profile(PHONE, ANN, 'Ann')).members.get(PHONE)?.person).toBe(PHONE);
+    expect(rosterOf(own).members.get(PHONE)?.person).toBe(PHONE);
+    expect(rosterOf(own, profile(PHONE, ANN, 'Ann')).members.get(PHONE)?.person).toBe(ANN);
+    expect(rosterOf(add(ANN, PHONE), profile(PHONE, ANN, 'Ann')).members.get(PHONE)?.person).toBe(PHONE);
   });
 
   test('a member cannot claim the device of another one', () => {
-    const roll = rollOf(add(ANN, BOB), add(ANN, EVE), add(EVE, BOB, true), profile(BOB, BOB, 'Bob'));
-    expect(roll.members.get(BOB)?.person).toBe(BOB);
+    const roster = rosterOf(add(ANN, BOB), add(ANN, EVE), add(EVE, BOB, true), profile(BOB, BOB, 'Bob'));
+    expect(roster.members.get(BOB)?.person).toBe(BOB);
   });
 
   test('each device of a person can remove those whom another one let in', () => {
-    const roll = rollOf(add(ANN, PHONE, true), profile(PHONE, ANN, 'Ann'), add(ANN, BOB));
-    expect([roll.canRemove(PHONE, BOB), roll.canRemove(PHONE, ANN), roll.canRemove(ANN, PHONE)]).toEqual([
+    const roster = rosterOf(add(ANN, PHONE, true), profile(PHONE, ANN, 'Ann'), add(ANN, BOB));
+    expect([roster.canRemove(PHONE, BOB), roster.canRemove(PHONE, ANN), roster.canRemove(ANN, PHONE)]).toEqual([
       true,
       false,
       true,
     ]);
-    roll.learn([remove(roll, PHONE, BOB)]);
-    expect(inside(roll)).toBe('af');
+    roster.learn([remove(roster, PHONE, BOB)]);
+    expect(inside(roster)).toBe('af');
   });
 
   test('a person has the newest name that one of the devices gave', () => {
-    const roll = rollOf(add(ANN, BOB));
-    expect([roll.nameOf(BOB), roll.nameOf(ANN), roll.nameOf(EVE)]).toEqual(['b', 'aaaaaaaa', 'eeeeeeee']);
-    roll.learn([profile(BOB, BOB, 'Robert', 2), profile(BOB, BOB, 'Bob', 3), profile(BOB, BOB, 'Bobby', 1)]);
-    expect(roll.nameOf(BOB)).toBe('Bob');
-    expect(roll.statements).toHaveLength(2);
+    const roster = rosterOf(add(ANN, BOB));
+    expect([roster.nameOf(BOB), roster.nameOf(ANN), roster.nameOf(EVE)]).toEqual(['b', 'aaaaaaaa', 'eeeeeeee']);
+    roster.learn([profile(BOB, BOB, 'Robert', 2), profile(BOB, BOB, 'Bob', 3), profile(BOB, BOB, 'Bobby', 1)]);
+    expect(roster.nameOf(BOB)).toBe('Bob');
+    expect(roster.statements).toHaveLength(2);
   });
 });
 
 test('each removal brings a secret that members need, the same ones for all', () => {
-  const roll = rollOf(add(ANN, BOB), add(ANN, CAT));
-  const [bob, cat] = [remove(roll, ANN, BOB, 0, '22'), remove(roll, ANN, CAT, 0, '11')];
-  roll.learn([bob]);
-  roll.learn([cat]);
-  expect(roll.secrets).toEqual(['11', '22']);
+  const roster = rosterOf(add(ANN, BOB), add(ANN, CAT));
+  const [bob, cat] = [remove(roster, ANN, BOB, 0, '22'), remove(roster, ANN, CAT, 0, '11')];
+  roster.learn([bob]);
+  roster.learn([cat]);
+  expect(roster.secrets).toEqual(['11', '22']);
 });
 
 test('any order of statements, in any portions, gives the same members', () => {
@@ -179,22 +179,22 @@ test('any order of statements, in any portions, gives the same members', () => {
   const device = fc.constantFrom(...devices);
   const step = fc.record({ by: device, device, isOwn: fc.boolean(), isRemoval: fc.boolean() });
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 25 }), fc.infiniteStream(fc.nat()), (steps, dice) => {
+    fc.property(fc.array(step, { maxLength: 25 }), fc.infiniteStream(fc.nat()), (steps, random) => {
       const history: SignedV1Statement[] = [];
-      const roll = new V1Roster(ANN);
+      const roster = new V1Roster(ANN);
       for (const { by, device: whom, isOwn, isRemoval } of steps) {
-        const next = isRemoval ? remove(roll, by, whom) : add(by, whom, isOwn);
+        const next = isRemoval ? remove(roster, by, whom) : add(by, whom, isOwn);
         history.push(next);
         // Some members say things before they have heard the latest.
-        if (dice.next().value % 3 > 0) roll.learn(history);
+        if (random.next().value % 3 > 0) roster.learn(history);
       }
       const shuffled = history
-        .map((one) => [dice.next().value, one] as const)
+        .map((one) => [random.next().value, one] as const)
         .sort(([a], [b]) => a - b)
         .map(([, one]) => one);
       const [one, two] = [new V1Roster(ANN), new V1Roster(ANN)];
       one.learn(history);
-      const half = dice.next().value % (history.length + 1);
+      const half = random.next().value % (history.length + 1);
       for (const part of [shuffled.slice(0, half), shuffled.slice(half)]) two.learn(part);
       // As members do: whoever lacks something gets it from the other.
       for (let i = 0; i < 10; i += 1) {
@@ -210,10 +210,10 @@ test('any order of statements, in any portions, gives the same members', () => {
 
 test('a statement that counted for nothing is wanted again once the members have changed', () => {
   const [byBob, bob] = [add(BOB, CAT), add(ANN, BOB)];
-  const roll = rollOf();
-  expect(roll.learn([byBob])).toBe(false);
-  roll.noteReceived([byBob.id]);
-  expect(roll.knows(byBob.id)).toBe(true);
-  roll.learn([bob]);
-  expect(roll.knows(byBob.id)).toBe(false);
+  const roster = rosterOf();
+  expect(roster.learn([byBob])).toBe(false);
+  roster.noteReceived([byBob.id]);
+  expect(roster.knows(byBob.id)).toBe(true);
+  roster.learn([bob]);
+  expect(roster.knows(byBob.id)).toBe(false);
 });

@@ -15,19 +15,19 @@ function remove(seed: number, by: Device, targets: Device[]): void {
 }
 
 function history(seed: number): readonly Device[] {
-  const dice = seededRandom(`honest ${seed}`);
-  const pick = <T>(list: readonly T[]): T => list[dice.below(list.length)]!;
+  const random = seededRandom(`honest ${seed}`);
+  const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
   const devices = [new Device('D0')];
   for (let step = 0; step < 50; step += 1) {
     const [by, other, role] = [pick(devices), pick(devices), pick(ROLES)];
     const { log, names } = by;
     const theirs = devices.filter(({ id, person }) => person === other.person && log.isIn(id));
-    const choice = log.mayRead(by.id) ? dice.below(12) : 11;
+    const choice = log.mayRead(by.id) ? random.below(12) : 11;
     const mayAdd = devices.length < 8 && log.mayAdd();
     if (choice < 2 && mayAdd && log.roles.mayInvite) devices.push(by.invite(`D${devices.length}`));
     else if (choice === 2 && mayAdd) devices.push(by.link(`D${devices.length}`));
     else if (choice === 3)
-      remove(seed, by, other.person === by.person && dice.below(2) === 0 ? theirs.slice(0, 1) : theirs);
+      remove(seed, by, other.person === by.person && random.below(2) === 0 ? theirs.slice(0, 1) : theirs);
     else if (choice === 4 && mayReturn(by, other)) by.admit(other);
     else if ([5, 6].includes(choice) && by.changes.refusalToSet([other.id], role) === undefined) {
       by.setRole(other, role);

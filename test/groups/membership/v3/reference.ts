@@ -53,10 +53,10 @@ class Grants {
 
   constructor(creator: string, statements: readonly Statement[], rule: Rule) {
     this.#creator = creator;
-    const byPlace = groupBy(statements, ({ place }) => place);
+    const byGrant = groupBy(statements, ({ place }) => place);
     for (const place of this.all) {
       const add = this.add(place);
-      for (const each of byPlace.get(place) ?? []) {
+      for (const each of byGrant.get(place) ?? []) {
         if (this.authentic.has(each.id)) continue;
         if (rule('authentic: not by the device of its place', each.author !== this.device(place))) continue;
         if (rule('authentic: no higher count than its claim', !!add?.isOwn && each.count <= add.count)) continue;
@@ -274,7 +274,7 @@ class Evaluation {
     const [removals, restrictions] = [this.#counting('remove', 'expel'), this.#openRestrictions()];
     const candidates = new Map<string, Statement>();
     for (const each of this.#byPerson.get(person) ?? []) {
-      const hasPlace = each.place === person || candidates.has(each.place) || this.#counted.has(each.place);
+      const hasGrant = each.place === person || candidates.has(each.place) || this.#counted.has(each.place);
       const isOut =
         this.#counted.has(each.id) ||
         !this.#isAllowed(each, person, restrictions) ||
@@ -290,7 +290,7 @@ class Evaluation {
           'candidate: cut by an expel',
           removals.some((it) => it.type === 'expel' && grants.cuts(it, each)),
         ) ||
-        rule('candidate: its place is no candidate', !hasPlace);
+        rule('candidate: its place is no candidate', !hasGrant);
       if (isOut) continue;
       rule(
         'candidate: kept by a removal',

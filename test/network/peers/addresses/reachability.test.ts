@@ -4,12 +4,12 @@ import type { Reach, PortMappingStatus } from '../../../../src/network/peers/add
 
 const HOME = 'ws://192.168.1.7:7700';
 const HERE = 'ws://127.0.0.1:7700';
-const DOOR = `ws://ann.example:7700/to/${'a'.repeat(32)}`;
+const RELAY_ADDRESS = `ws://ann.example:7700/to/${'a'.repeat(32)}`;
 
 test.each<[name: string, addresses: readonly string[], router: PortMappingStatus, who: Reach['who'], text: RegExp]>([
   ['a public address', [HOME, 'ws://192.0.2.7:7700'], 'open', 'anybody', /from everywhere\.$/],
   ['a name', ['wss://ann.example'], 'not-asked', 'anybody', /from everywhere\.$/],
-  ['a friend who carries', [HOME, DOOR], 'closed', 'through-friends', /a friend passes your connections on/],
+  ['a friend who carries', [HOME, RELAY_ADDRESS], 'closed', 'through-friends', /a friend passes your connections on/],
   ['an address at home', [HOME, HERE], 'not-asked', 'network', /invite of a friend.*announce: 'router'/],
   ['a router that opened nothing', [HOME, HERE], 'closed', 'network', /forward a port there yourself/],
   ['a router whose address is not public', [HOME, HERE], 'shared', 'network', /several homes one address/],
@@ -29,5 +29,5 @@ test('IPv6 addresses count only where there is no other network, as on a server 
   const ipv6 = 'ws://[2001:db8::7]:7700';
   expect(reachOf([HERE], [ipv6, HERE], 'not-asked').who).toBe('anybody');
   expect(reachOf([HOME, HERE], [HOME, ipv6, HERE], 'not-asked').who).toBe('network');
-  expect(reachOf([HERE, DOOR], [ipv6, HERE, DOOR], 'not-asked').who).toBe('through-friends');
+  expect(reachOf([HERE, RELAY_ADDRESS], [ipv6, HERE, RELAY_ADDRESS], 'not-asked').who).toBe('through-friends');
 });

@@ -45,15 +45,15 @@ test('any other address stands for itself', () => {
   expect(localAddresses('memory://ann')).toEqual(['memory://ann']);
 });
 
-test('an IPv6 address that our user did not name may be closed to the world, and a door is not', () => {
-  const door = `ws://[2001:db8::9]:7700/to/${'a'.repeat(32)}`;
-  const all = ['ws://[2001:db8::7]:7700', 'ws://[2001:db8::8]:7700', 'ws://192.168.1.7:7700', door];
+test('an IPv6 address that our user did not name may be closed to the world, and a relay address is not', () => {
+  const relayAddress = `ws://[2001:db8::9]:7700/to/${'a'.repeat(32)}`;
+  const all = ['ws://[2001:db8::7]:7700', 'ws://[2001:db8::8]:7700', 'ws://192.168.1.7:7700', relayAddress];
   expect(all.filter((address) => mayBeFirewalled(address, ['ws://[2001:db8::8]:7700']))).toEqual([
     'ws://[2001:db8::7]:7700',
   ]);
 });
 
-test('0.0.0.0 and [::] at one port are one place to listen, in either order', () => {
+test('0.0.0.0 and [::] at one port are one listen address, in either order', () => {
   const [ipv4, ipv6] = ['ws://0.0.0.0:7700', 'ws://[::]:7700'] as const;
   expect([withoutRedundantIpv4([ipv4, ipv6]), withoutRedundantIpv4([ipv6, ipv4])]).toEqual([[ipv6], [ipv6]]);
   for (const others of [[ipv4, 'ws://[::]:7701'], [ipv4, 'rtc://[::]:7700'], ['ws://0.0.0.0:0', 'ws://[::]:0'], [ipv4]])

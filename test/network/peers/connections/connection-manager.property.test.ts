@@ -17,7 +17,7 @@ const peer = fc.constantFrom(...ids);
 const maybe = fc.option(peer, { nil: undefined });
 const address = fc.constantFrom('ws://a', 'ws://b', undefined);
 const why = fc.constantFrom('request' as const, 'bootstrap' as const);
-const place = fc.constantFrom('ws://a', 'ws://b');
+const listenAddress = fc.constantFrom('ws://a', 'ws://b');
 const input = fc.oneof(
   fc
     .record({ type: fc.constantFrom('meet', 'part', 'near', 'away'), peer })
@@ -25,16 +25,16 @@ const input = fc.oneof(
   fc
     .record({ type: fc.constantFrom('Needed', 'Released'), target: peer, why })
     .map((each) => ({ ...each, peer: each.target })),
-  fc.record({ type: fc.constantFrom('Needed', 'Released'), target: place, peer: maybe, why }),
+  fc.record({ type: fc.constantFrom('Needed', 'Released'), target: listenAddress, peer: maybe, why }),
   fc.record({ type: fc.constantFrom('Unused', 'Greeted', 'AddressesChanged', 'HolePunchEnded'), peer }),
-  fc.record({ type: fc.constant('Linked'), peer, address, isCarried: fc.boolean() }),
+  fc.record({ type: fc.constant('Linked'), peer, address, isRelayed: fc.boolean() }),
   fc.record({
     type: fc.constant('LinkLost'),
     peer,
     reason: fc.constantFrom('lost', 'crowded'),
     isBroken: fc.boolean(),
   }),
-  fc.record({ type: fc.constant('Searched'), target: place, peer: maybe, isForeign: fc.boolean() }),
+  fc.record({ type: fc.constant('Searched'), target: listenAddress, peer: maybe, isForeign: fc.boolean() }),
   fc
     .record({ target: peer, isFound: fc.boolean() })
     .map(({ target, isFound }) => ({ type: 'Searched', target, peer: isFound ? target : undefined, isForeign: false })),
@@ -77,7 +77,7 @@ class Shell {
     this.#nowMs += laterMs;
     for (const effect of this.people.step(next, this.#nowMs)) this.#perform(effect);
     check(
-      this.people.relayAddresses.every((door) => this.#doors.has(door)),
+      this.people.relayAddresses.every((relayAddress) => this.#doors.has(relayAddress)),
       'a door that is not open',
     );
   }

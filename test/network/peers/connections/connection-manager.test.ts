@@ -19,7 +19,7 @@ const NAMES = new Map<string, string>([
   [cat, 'cat'],
   [dan, 'dan'],
 ]);
-const PLACE = 'ws://place';
+const ADDRESS = 'ws://place';
 const MINUTE_MS = 60_000;
 
 /** Always draws 0, so that waits are two thirds of what they may be. */
@@ -105,8 +105,8 @@ class Story {
     return this.happens({ type: 'Searched', target, peer, isForeign });
   }
 
-  links(peer: PeerId, address?: string, isCarried = false): this {
-    return this.happens({ type: 'Linked', peer, address, isCarried });
+  links(peer: PeerId, address?: string, isRelayed = false): this {
+    return this.happens({ type: 'Linked', peer, address, isRelayed });
   }
 
   loses(peer: PeerId, reason = 'lost'): this {
@@ -114,8 +114,8 @@ class Story {
   }
 
   /** A pal on both sides, with a link that we dialled. */
-  befriends(peer: PeerId, address?: string, isCarried = false): this {
-    this.adds(peer).isAddedBy(peer).links(peer, address, isCarried).finds(peer, peer);
+  befriends(peer: PeerId, address?: string, isRelayed = false): this {
+    this.adds(peer).isAddedBy(peer).links(peer, address, isRelayed).finds(peer, peer);
     return this;
   }
 }
@@ -186,9 +186,9 @@ describe('dials', () => {
   });
 
   test('after waking, everybody who is missing is dialled, and all backoffs restart', () => {
-    const story = new Story().adds(ann).adds(bob).needs(PLACE).links(bob).finds(ann, undefined);
-    story.finds(PLACE, undefined, true).did();
-    expect(story.happens({ type: 'Woken' }).did()).toEqual(['Search ann', `Search ${PLACE}`]);
+    const story = new Story().adds(ann).adds(bob).needs(ADDRESS).links(bob).finds(ann, undefined);
+    story.finds(ADDRESS, undefined, true).did();
+    expect(story.happens({ type: 'Woken' }).did()).toEqual(['Search ann', `Search ${ADDRESS}`]);
     expect(story.finds(ann, undefined).untilNext()).toBe(133);
   });
 
@@ -238,8 +238,8 @@ describe('redials after a link', () => {
 
 describe('needed addresses', () => {
   test('the node at an address is found, keeps its link, and is searched for again when that is lost', () => {
-    const story = new Story().needs(PLACE).links(ann).finds(PLACE, ann);
-    expect(story.did()).toEqual([`Search ${PLACE}`, `Found ${PLACE} ann`]);
+    const story = new Story().needs(ADDRESS).links(ann).finds(ADDRESS, ann);
+    expect(story.did()).toEqual([`Search ${ADDRESS}`, `Found ${ADDRESS} ann`]);
     expect([story.people.named, story.people.needOf(ann)]).toEqual([[ann], 'needed']);
     expect(story.links(bob).loses(bob).untilNext()).toBe(Infinity);
     expect(story.loses(ann).untilNext()).toBe(133);
@@ -247,37 +247,37 @@ describe('needed addresses', () => {
   });
 
   test('an address that names a peer with a link is found at once, and so is one whose node dials us', () => {
-    const story = new Story().links(ann).needs(PLACE, ann);
-    expect(story.did()).toEqual([`Found ${PLACE} ann`]);
+    const story = new Story().links(ann).needs(ADDRESS, ann);
+    expect(story.did()).toEqual([`Found ${ADDRESS} ann`]);
     expect(story.loses(ann).links(ann).untilNext()).toBe(133);
-    expect(story.did()).toEqual([`Found ${PLACE} ann`]);
+    expect(story.did()).toEqual([`Found ${ADDRESS} ann`]);
   });
 
   test('an address where something else answers is dialled as rarely as possible, unless a node was there before', () => {
-    const story = new Story().needs(PLACE).finds(PLACE, undefined, true);
+    const story = new Story().needs(ADDRESS).finds(ADDRESS, undefined, true);
     story.did();
     expect(story.untilNext()).toBe(400_000);
-    story.links(ann).finds(PLACE, ann).loses(ann).did();
+    story.links(ann).finds(ADDRESS, ann).loses(ann).did();
     story.untilNext();
-    story.finds(PLACE, undefined, true).did();
+    story.finds(ADDRESS, undefined, true).did();
     expect(story.untilNext()).toBe(266);
   });
 
   test('the address of a node that has too many links is left alone for as long as possible, but a pal is not', () => {
-    const story = new Story().adds(ann).needs(PLACE).links(ann).finds(ann, ann).finds(PLACE, ann).pass(6_000);
+    const story = new Story().adds(ann).needs(ADDRESS).links(ann).finds(ann, ann).finds(ADDRESS, ann).pass(6_000);
     story.did();
     expect(story.loses(ann, 'crowded').untilNext()).toBe(133);
     expect(story.did()).toEqual(['Search ann']);
     expect(story.untilNext()).toBe(400_000 - 133);
-    expect(story.did()).toEqual([`Search ${PLACE}`]);
+    expect(story.did()).toEqual([`Search ${ADDRESS}`]);
   });
 
   test('an address is needed until the last reason is gone, and its node is idle then', () => {
     const other = Symbol('other');
-    const story = new Story().needs(PLACE).happens({ type: 'Needed', target: PLACE, peer: undefined, why: other });
-    story.links(ann).finds(PLACE, ann).releases(PLACE).releases(PLACE).did();
+    const story = new Story().needs(ADDRESS).happens({ type: 'Needed', target: ADDRESS, peer: undefined, why: other });
+    story.links(ann).finds(ADDRESS, ann).releases(ADDRESS).releases(ADDRESS).did();
     expect(story.untilNext()).toBe(Infinity);
-    expect(story.happens({ type: 'Released', target: PLACE, why: other }).untilNext()).toBe(666);
+    expect(story.happens({ type: 'Released', target: ADDRESS, why: other }).untilNext()).toBe(666);
     expect(story.did()).toEqual(['End ann']);
   });
 });
@@ -388,7 +388,7 @@ describe('missing pals', () => {
   });
 });
 
-describe('doors', () => {
+describe('relay reservations', () => {
   const [AT_ANN, AT_BOB, AT_CAT] = ['ws://ann', 'ws://bob', 'ws://cat'] as const;
   const opens = (peer: PeerId, at: string): ConnectionInput => ({
     type: 'ReservationOpened',
@@ -402,23 +402,24 @@ describe('doors', () => {
     why,
   });
   /** Without searches. */
-  const doors = (story: Story): readonly string[] => story.did().filter((each) => !/^(Search|Find)/.test(each));
+  const relayAddresses = (story: Story): readonly string[] =>
+    story.did().filter((each) => !/^(Search|Find)/.test(each));
 
   test('we ask the two pals whose links are the oldest, and the third when one refuses', () => {
     const story = new Story().befriends(ann, AT_ANN).befriends(bob, AT_BOB).befriends(cat, AT_CAT);
-    expect(doors(story)).toEqual(['Reserve ann', 'Reserve bob']);
-    expect(doors(story.happens(closes(ann, 'refused')))).toEqual(['Reserve cat']);
+    expect(relayAddresses(story)).toEqual(['Reserve ann', 'Reserve bob']);
+    expect(relayAddresses(story.happens(closes(ann, 'refused')))).toEqual(['Reserve cat']);
   });
 
   test('we ask no strangers, nobody whose address does not help, and nobody whose link a friend carries', () => {
     const story = new Story().adds(ann).links(ann, AT_ANN).befriends(bob, 'ws://useless').befriends(cat, AT_CAT, true);
-    expect(doors(story)).toEqual([]);
-    expect(doors(story.isAddedBy(ann))).toEqual(['Reserve ann']);
+    expect(relayAddresses(story)).toEqual([]);
+    expect(relayAddresses(story.isAddedBy(ann))).toEqual(['Reserve ann']);
   });
 
-  test('the node at an address that our user named may give us a door', () => {
-    expect(doors(new Story().needs(PLACE).links(ann, PLACE).finds(PLACE, ann))).toEqual([
-      `Found ${PLACE} ann`,
+  test('the node at an address that our user named may give us a relay reservation', () => {
+    expect(relayAddresses(new Story().needs(ADDRESS).links(ann, ADDRESS).finds(ADDRESS, ann))).toEqual([
+      `Found ${ADDRESS} ann`,
       'Reserve ann',
     ]);
   });
@@ -429,41 +430,41 @@ describe('doors', () => {
     const waitMs = story.untilNext();
     expect(waitMs).toBeGreaterThanOrEqual(20 * MINUTE_MS);
     expect(waitMs).toBeLessThanOrEqual(30 * MINUTE_MS);
-    expect(doors(story)).toEqual(['Reserve ann']);
-    expect(doors(story.happens(closes(ann, 'refused')).isAddedBy(ann))).toEqual(['Reserve ann']);
+    expect(relayAddresses(story)).toEqual(['Reserve ann']);
+    expect(relayAddresses(story.happens(closes(ann, 'refused')).isAddedBy(ann))).toEqual(['Reserve ann']);
   });
 
-  test('a door that was lost, or did not open, is asked for again soon, then less and less often; a new link starts anew', () => {
+  test('a relay reservation that was lost, or did not open, is asked for again soon, then less and less often; a new link starts anew', () => {
     const story = new Story().befriends(ann, AT_ANN).happens(closes(ann, 'broken'));
     story.did();
     expect(story.untilNext()).toBe(666);
     expect(story.happens(opens(ann, AT_ANN)).people.relayAddresses).toEqual([`${AT_ANN}/to/us`]);
     story.did();
     expect(story.happens(closes(ann, 'broken', AT_ANN)).people.relayAddresses).toEqual([]);
-    expect(doors(story)).toEqual(['RelayAddressesChanged']);
+    expect(relayAddresses(story)).toEqual(['RelayAddressesChanged']);
     expect(story.untilNext()).toBe(1_333);
-    expect(doors(story.loses(ann).links(ann, AT_ANN))).toEqual(['Reserve ann', 'Reserve ann']);
+    expect(relayAddresses(story.loses(ann).links(ann, AT_ANN))).toEqual(['Reserve ann', 'Reserve ann']);
     expect(story.happens(closes(ann, 'broken')).untilNext()).toBe(666);
   });
 
-  test('a door outlives the link, its promise is renewed with the next one, and it goes with the friendship', () => {
+  test('a relay reservation outlives the link, is renewed with the next one, and ends with the friendship', () => {
     const story = new Story().befriends(ann, AT_ANN).happens(opens(ann, AT_ANN)).loses(ann);
     expect(story.people.relayAddresses).toEqual([`${AT_ANN}/to/us`]);
-    expect(doors(story.links(ann, AT_ANN))).toEqual(['Reserve ann', 'RelayAddressesChanged', 'Reserve ann']);
-    expect(doors(story.happens(closes(ann, 'refused')))).toEqual([]);
-    expect(doors(story.drops(ann))).toEqual([`DropReservation ${AT_ANN}/to/us`, 'RelayAddressesChanged']);
+    expect(relayAddresses(story.links(ann, AT_ANN))).toEqual(['Reserve ann', 'RelayAddressesChanged', 'Reserve ann']);
+    expect(relayAddresses(story.happens(closes(ann, 'refused')))).toEqual([]);
+    expect(relayAddresses(story.drops(ann))).toEqual([`DropReservation ${AT_ANN}/to/us`, 'RelayAddressesChanged']);
   });
 
-  test('a door that opens when its friend has gone, or is elsewhere, is left', () => {
+  test('a relay reservation that opens when its friend has gone, or is elsewhere, is left', () => {
     const story = new Story().befriends(ann, AT_ANN).loses(ann).happens(opens(ann, AT_ANN));
-    expect(doors(story)).toEqual(['Reserve ann', `DropReservation ${AT_ANN}/to/us`]);
-    expect(doors(story.links(ann, AT_BOB).happens(opens(ann, AT_ANN)))).toEqual([
+    expect(relayAddresses(story)).toEqual(['Reserve ann', `DropReservation ${AT_ANN}/to/us`]);
+    expect(relayAddresses(story.links(ann, AT_BOB).happens(opens(ann, AT_ANN)))).toEqual([
       'Reserve ann',
       `DropReservation ${AT_ANN}/to/us`,
     ]);
   });
 
-  test('we hope for a door while a friend is giving us one, and for a while after it broke', () => {
+  test('we hope for a relay reservation while a friend is giving us one, and for a while after it broke', () => {
     const story = new Story();
     expect(story.people.isReservationPending).toBeUndefined();
     expect(story.befriends(ann, AT_ANN).people.isReservationPending).toBe(true);
@@ -480,7 +481,7 @@ describe('doors', () => {
 describe('direct ways', () => {
   const met = (peer: PeerId): ConnectionInput => ({ type: 'HolePunchEnded', peer });
 
-  test('a carried link is tried after 1 s, again after 2 s, and then less and less often, down to once a day', () => {
+  test('a relayed link is tried after 1 s, again after 2 s, and then less and less often, down to once a day', () => {
     const story = new Story().befriends(ann, undefined, true);
     story.did();
     const caps = [1, 2, 8, 32, 128, 512, 2_048, 8_192, 32_768, 86_400, 86_400];

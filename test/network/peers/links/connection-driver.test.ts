@@ -19,7 +19,7 @@ function stage(): {
   readonly people: ConnectionManager;
   readonly clock: ManualClock;
   readonly log: string[];
-  readonly opening: { resolve(door: Listening): void; reject(error: HearsayError): void }[];
+  readonly opening: { resolve(reservation: Listening): void; reject(error: HearsayError): void }[];
 } {
   const [clock, identity, log] = [new ManualClock(), createIdentity(), [] as string[]];
   const opening: ReturnType<typeof stage>['opening'] = [];
@@ -34,7 +34,7 @@ function stage(): {
         log.push(`search ${target[0]}`);
         return { peer: undefined, isForeign: false };
       },
-      openDoor: () => new Promise((resolve, reject) => opening.push({ resolve, reject })),
+      listenAtRelay: () => new Promise((resolve, reject) => opening.push({ resolve, reject })),
       isDialled: () => true,
       isUp: () => true,
       disconnect: (_peer, reason) => void log.push(`end ${reason}`),
@@ -45,26 +45,26 @@ function stage(): {
     relayAddressesChanged: () => log.push(`doors: ${people.relayAddresses.join()}`),
     holePunch: async () => undefined,
   });
-  steps.dispatch({ type: 'Linked', peer: ann, address: 'ws://ann', isCarried: false });
+  steps.dispatch({ type: 'Linked', peer: ann, address: 'ws://ann', isRelayed: false });
   for (const type of ['meet', 'near'] as const) steps.dispatch({ type: 'PalChanged', change: { type, peer: ann } });
   return { steps, people, clock, log, opening };
 }
 
-const door = (closed: () => void, lost?: Promise<void>): Listening => ({
+const reservation = (closed: () => void, lost?: Promise<void>): Listening => ({
   address: 'ws://ann/to/us',
   close: async () => closed(),
   ...(lost !== undefined && { lost }),
 });
 
-test('when the link breaks while we ask for a door, two answers open one', async () => {
+test('when the link breaks while we ask for a relay reservation, two answers open one', async () => {
   const { steps, log, opening, clock } = stage();
   steps.answered(ann, undefined);
   steps.dispatch({ type: 'LinkLost', peer: ann, reason: 'lost', isBroken: true });
-  steps.dispatch({ type: 'Linked', peer: ann, address: 'ws://ann', isCarried: false });
+  steps.dispatch({ type: 'Linked', peer: ann, address: 'ws://ann', isRelayed: false });
   steps.answered(ann, undefined);
   opening[1]?.reject(new HearsayError('HEARSAY_PORT_IN_USE', { field: 'door', message: 'We wait there already.' }));
   await turn();
-  opening[0]?.resolve(door(() => log.push('closed')));
+  opening[0]?.resolve(reservation(() => log.push('closed')));
   await turn();
   clock.advance(60_000);
   expect(log).toEqual(['ask for a door', 'ask for a door', 'doors: ws://ann/to/us']);
@@ -73,7 +73,7 @@ test('when the link breaks while we ask for a door, two answers open one', async
   expect(clock.timers).toBe(0);
 });
 
-test('a door that does not open, or is lost, is asked for again', async () => {
+test('a relay reservation that does not open, or is lost, is asked for again', async () => {
   const { steps, log, opening, clock } = stage();
   steps.answered(ann, undefined);
   opening[0]?.reject(new HearsayError('HEARSAY_LISTEN_FAILED', { field: 'door', message: 'Nobody is there.' }));
@@ -82,7 +82,7 @@ test('a door that does not open, or is lost, is asked for again', async () => {
   expect(log.splice(0)).toEqual(['ask for a door', 'ask for a door']);
   steps.answered(ann, undefined);
   let lose = (): void => undefined;
-  opening[1]?.resolve(door(() => undefined, new Promise((resolve) => (lose = resolve))));
+  opening[1]?.resolve(reservation(() => undefined, new Promise((resolve) => (lose = resolve))));
   await turn();
   lose();
   await turn();
@@ -91,11 +91,11 @@ test('a door that does not open, or is lost, is asked for again', async () => {
   steps.close();
 });
 
-test('an invite waits for our first door, until the friend refuses, for 10 s at most, or until the node closes', async () => {
+test('an invite waits for our first relay reservation, until the friend refuses, for 10 s at most, or until the node closes', async () => {
   const ends: ((at: ReturnType<typeof stage>) => void)[] = [
     ({ steps, opening }) => {
       steps.answered(ann, undefined);
-      opening[0]?.resolve(door(() => undefined));
+      opening[0]?.resolve(reservation(() => undefined));
     },
     ({ steps }) => steps.answered(ann, 'forbidden'),
     ({ clock }) => clock.advance(10_000),

@@ -69,11 +69,11 @@ test.each([`rtc://192.168.1.1:7701/${'A'.repeat(43)}`, 'libp2p://12D3KooW/ip4/19
   },
 );
 
-test('on a private network no path is dialled but that of a door, for a pal neither', () => {
-  const door = `/to/${'0'.repeat(32)}`;
+test('on a private network no path is dialled but that of a relay address, for a pal neither', () => {
+  const relayPath = `/to/${'0'.repeat(32)}`;
   for (const peer of [undefined, PAL]) {
     const { guard: made } = guard(['ws://192.168.1.2:7700']);
-    const vetted = ['ws://192.168.1.1/cgi-bin/reboot', `ws://192.168.1.1${door}`, 'wss://ann.example/hearsay'].map(
+    const vetted = ['ws://192.168.1.1/cgi-bin/reboot', `ws://192.168.1.1${relayPath}`, 'wss://ann.example/hearsay'].map(
       (address) => made.vet(peer, address),
     );
     expect(vetted.map(({ ok }) => ok)).toEqual([false, true, true]);

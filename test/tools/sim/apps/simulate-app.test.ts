@@ -18,54 +18,54 @@ const peopleOf = (hearings: readonly MessageDelivery[]): number[] => hearings.ma
 
 describe('an app under withGossip', () => {
   test('a message travels from friend to friend, as far as its hops allow', async () => {
-    await using town = await simulateApp({
+    await using simulation = await simulateApp({
       graph: chain,
       run: (node) => node.run('notes', withGossip(notes, { marks, hops: 3 })),
     });
-    await town.apps[0]?.poke('write', 'hello');
-    expect(town.heard('hello')).toEqual([]);
-    await town.pass(5_000);
-    expect(town.heard('hello').map(({ person, hops }) => [person, hops])).toEqual([
+    await simulation.apps[0]?.poke('write', 'hello');
+    expect(simulation.heard('hello')).toEqual([]);
+    await simulation.pass(5_000);
+    expect(simulation.heard('hello').map(({ person, hops }) => [person, hops])).toEqual([
       [1, 1],
       [2, 2],
       [3, 3],
     ]);
-    expect(town.heard((data: unknown) => data === 'hello')).toEqual(town.heard('hello'));
-    expect(town.apps.map((app) => app.peek('/'))).toEqual([undefined, 'hello', 'hello', 'hello', undefined]);
+    expect(simulation.heard((data: unknown) => data === 'hello')).toEqual(simulation.heard('hello'));
+    expect(simulation.apps.map((app) => app.peek('/'))).toEqual([undefined, 'hello', 'hello', 'hello', undefined]);
   });
 
   test('people who are away get a message after they come back, and what they wrote leaves then', async () => {
-    await using town = await simulateApp({
+    await using simulation = await simulateApp({
       graph: chain,
       run: (node) => node.run('notes', withGossip(notes, { marks, hops: 15 })),
     });
-    expect(town.away([2])).toEqual([2]);
-    await town.apps[0]?.poke('write', 'hello');
-    await town.apps[2]?.poke('write', 'I am offline');
-    await town.pass(60_000);
-    expect(peopleOf(town.heard('hello'))).toEqual([1]);
-    expect(town.heard('I am offline')).toEqual([]);
-    town.back();
-    await town.pass(60_000);
-    expect(peopleOf(town.heard('hello'))).toEqual([1, 2, 3, 4]);
-    expect(peopleOf(town.heard('I am offline')).sort()).toEqual([0, 1, 3, 4]);
-    expect(town.heard('hello')[1]?.afterMs).toBeGreaterThan(60_000);
+    expect(simulation.away([2])).toEqual([2]);
+    await simulation.apps[0]?.poke('write', 'hello');
+    await simulation.apps[2]?.poke('write', 'I am offline');
+    await simulation.pass(60_000);
+    expect(peopleOf(simulation.heard('hello'))).toEqual([1]);
+    expect(simulation.heard('I am offline')).toEqual([]);
+    simulation.back();
+    await simulation.pass(60_000);
+    expect(peopleOf(simulation.heard('hello'))).toEqual([1, 2, 3, 4]);
+    expect(peopleOf(simulation.heard('I am offline')).sort()).toEqual([0, 1, 3, 4]);
+    expect(simulation.heard('hello')[1]?.afterMs).toBeGreaterThan(60_000);
   });
 
   test('a person can follow somebody who did not add them', async () => {
     const config = { marks, tell: 'anybody', hear: 'targets' } as const;
-    await using town = await simulateApp({
+    await using simulation = await simulateApp({
       graph: [[1], []],
       run: (node) => node.run('notes', withGossip(notes, config)),
     });
-    await town.apps[1]?.poke('write', 'hello');
-    await town.pass(5_000);
-    expect(peopleOf(town.heard('hello'))).toEqual([0]);
+    await simulation.apps[1]?.poke('write', 'hello');
+    await simulation.pass(5_000);
+    expect(peopleOf(simulation.heard('hello'))).toEqual([0]);
   });
 
   test('others notice after 30 seconds that somebody is gone, and at once that they are back', async () => {
     const events: string[] = [];
-    await using town = await simulateApp({
+    await using simulation = await simulateApp({
       graph: [[1], [0]],
       run: (node, person) => {
         if (person === 0) node.events$.subscribe(({ type }) => void events.push(type));
@@ -73,30 +73,30 @@ describe('an app under withGossip', () => {
       },
     });
     events.length = 0;
-    town.away([1]);
-    await town.pass(29_000);
+    simulation.away([1]);
+    await simulation.pass(29_000);
     expect(events).toEqual([]);
-    await town.pass(2_000);
+    await simulation.pass(2_000);
     expect(events).toEqual(['link-down']);
-    town.back();
-    await town.pass(1_000);
+    simulation.back();
+    await simulation.pass(1_000);
     expect(events.filter((type) => type.startsWith('link'))).toEqual(['link-down', 'link-up']);
   });
 
   test('the same seed gives the same run, and another seed another one', async () => {
     const run = async (seed: number): Promise<unknown> => {
-      await using town = await simulateApp({
+      await using simulation = await simulateApp({
         people: 10,
         friends: 4,
         seed,
         run: (node) => node.run('notes', withGossip(notes, { marks, hops: 5, pass: true })),
       });
-      const away = town.away(0.3);
-      await town.apps[0]?.poke('write', 'hello');
-      await town.pass(60_000);
-      town.back();
-      await town.pass(60_000);
-      return { away, heard: town.heard('hello'), traffic: town.traffic };
+      const away = simulation.away(0.3);
+      await simulation.apps[0]?.poke('write', 'hello');
+      await simulation.pass(60_000);
+      simulation.back();
+      await simulation.pass(60_000);
+      return { away, heard: simulation.heard('hello'), traffic: simulation.traffic };
     };
     const first = await run(7);
     expect(await run(7)).toEqual(first);
@@ -105,13 +105,13 @@ describe('an app under withGossip', () => {
 
   test('two simulations can run at the same time', async () => {
     const run = async (): Promise<readonly MessageDelivery[]> => {
-      await using town = await simulateApp({
+      await using simulation = await simulateApp({
         graph: chain,
         run: (node) => node.run('notes', withGossip(notes, { marks, hops: 4 })),
       });
-      await town.apps[0]?.poke('write', 'hello');
-      await town.pass(5_000);
-      return town.heard('hello');
+      await simulation.apps[0]?.poke('write', 'hello');
+      await simulation.pass(5_000);
+      return simulation.heard('hello');
     };
     const [one, other] = await Promise.all([run(), run()]);
     expect(one).toHaveLength(4);
@@ -124,15 +124,15 @@ describe('an app under withGossip', () => {
       onPoke: () => wait('remind', 3_600_000),
       onWake: () => marks.invent('note', 'an hour later'),
     };
-    await using town = await simulateApp({
+    await using simulation = await simulateApp({
       graph: chain,
       run: (node) => node.run('notes', withGossip(late, { marks })),
     });
-    await town.apps[0]?.poke('write');
-    await town.pass(3_599_000);
-    expect(town.heard('an hour later')).toEqual([]);
-    await town.pass(2_000);
-    expect(peopleOf(town.heard('an hour later'))).toEqual([1]);
+    await simulation.apps[0]?.poke('write');
+    await simulation.pass(3_599_000);
+    expect(simulation.heard('an hour later')).toEqual([]);
+    await simulation.pass(2_000);
+    expect(peopleOf(simulation.heard('an hour later'))).toEqual([1]);
   });
 
   test('a handler that fails on a message of somebody else makes pass() fail', async () => {
@@ -142,13 +142,16 @@ describe('an app under withGossip', () => {
         throw new Error('a bug');
       },
     };
-    await using town = await simulateApp({
+    await using simulation = await simulateApp({
       graph: chain,
       run: (node) => node.run('notes', withGossip(broken, { marks })),
     });
-    await town.apps[0]?.poke('write', 'hello');
-    await expect(town.pass(5_000)).rejects.toMatchObject({ code: 'HEARSAY_AGENT_FAILED', cause: new Error('a bug') });
-    await town.pass(5_000);
+    await simulation.apps[0]?.poke('write', 'hello');
+    await expect(simulation.pass(5_000)).rejects.toMatchObject({
+      code: 'HEARSAY_AGENT_FAILED',
+      cause: new Error('a bug'),
+    });
+    await simulation.pass(5_000);
   });
 });
 
@@ -169,15 +172,15 @@ describe('a group', () => {
   test('everyone in a group gets a message, also after an absence, and each run is the same', async () => {
     const runs = [];
     for (let run = 0; run < 2; run += 1) {
-      await using town = await open();
-      town.away([3]);
-      await town.apps[1]?.send('hello');
-      await town.pass(60_000);
-      expect(peopleOf(town.heard('hello')).sort()).toEqual([0, 2]);
-      town.back();
-      await town.pass(60_000);
-      expect(peopleOf(town.heard('hello')).sort()).toEqual([0, 2, 3]);
-      runs.push({ heard: town.heard('hello'), traffic: town.traffic });
+      await using simulation = await open();
+      simulation.away([3]);
+      await simulation.apps[1]?.send('hello');
+      await simulation.pass(60_000);
+      expect(peopleOf(simulation.heard('hello')).sort()).toEqual([0, 2]);
+      simulation.back();
+      await simulation.pass(60_000);
+      expect(peopleOf(simulation.heard('hello')).sort()).toEqual([0, 2, 3]);
+      runs.push({ heard: simulation.heard('hello'), traffic: simulation.traffic });
     }
     expect(runs[1]).toEqual(runs[0]);
   });
@@ -205,13 +208,13 @@ describe('errors', () => {
   });
 
   test('a time, a share and a person that do not exist are refused, and a promise that never settles ends', async () => {
-    await using town = await simulateApp({
+    await using simulation = await simulateApp({
       graph: chain,
       run: (node) => node.run('notes', withGossip(notes, { marks })),
     });
-    await expect(town.pass(NaN)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG', field: 'ms' });
-    expect(() => town.away(2)).toThrow(expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'who' }));
-    expect(() => town.away([5])).toThrow(expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'who' }));
-    await expect(town.until(new Promise(() => undefined))).rejects.toMatchObject({ code: 'HEARSAY_TIMEOUT' });
+    await expect(simulation.pass(NaN)).rejects.toMatchObject({ code: 'HEARSAY_BAD_CONFIG', field: 'ms' });
+    expect(() => simulation.away(2)).toThrow(expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'who' }));
+    expect(() => simulation.away([5])).toThrow(expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'who' }));
+    await expect(simulation.until(new Promise(() => undefined))).rejects.toMatchObject({ code: 'HEARSAY_TIMEOUT' });
   });
 });

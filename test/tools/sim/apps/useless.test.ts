@@ -25,7 +25,7 @@ const appWithout = (refused: string): Agent => {
 };
 
 interface Street {
-  readonly town: Simulation<App>;
+  readonly simulation: Simulation<App>;
   readonly ids: readonly PeerId[];
   /** By person. */
   readonly neighbors: readonly ReadonlySet<PeerId>[];
@@ -38,7 +38,7 @@ async function street(refused: readonly string[]): Promise<Street> {
   const neighbors: Set<PeerId>[] = [];
   const dismissed: { by: number; peer: PeerId }[] = [];
   const ids: PeerId[] = [];
-  const town = await simulateApp<App>({
+  const simulation = await simulateApp<App>({
     graph: [[], ...refused.map(() => [0])],
     run: (node, person) => {
       const around = new Set<PeerId>();
@@ -53,14 +53,14 @@ async function street(refused: readonly string[]): Promise<Street> {
       return node.run(topic, appWithout(app)) as Promise<unknown> as Promise<App>;
     },
   });
-  await town.pass(MINUTE_MS);
+  await simulation.pass(MINUTE_MS);
   expect(neighbors.slice(1).every(({ size }) => size >= 3)).toBe(true);
-  return { town, ids, neighbors, dismissed };
+  return { simulation, ids, neighbors, dismissed };
 }
 
 const people = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
-const hearers = (town: Simulation<App>, note: string): number[] =>
-  town
+const hearers = (simulation: Simulation<App>, note: string): number[] =>
+  simulation
     .heard(note)
     .map(({ person }) => person)
     .sort((a, b) => a - b);
@@ -74,52 +74,52 @@ test.each([
   async (_, oldCount) => {
     const SPAMMER = 12;
     const isOld = (person: number): boolean => person <= oldCount;
-    const { town, ids, neighbors, dismissed } = await street([
+    const { simulation, ids, neighbors, dismissed } = await street([
       ...people(1, 11).map((person) => (isOld(person) ? OLD : 'spam')),
       'nothing',
     ]);
     const fresh = people(oldCount + 1, 11);
     for (let n = 0; n < 20; n += 1) {
-      for (const person of fresh) await town.apps[person]!.poke('note', `style 2: ${person} ${n}`);
-      for (let i = 0; i < 10; i += 1) await town.apps[SPAMMER]!.poke('note', `spam ${n} ${i}`);
-      await town.pass(1_000);
+      for (const person of fresh) await simulation.apps[person]!.poke('note', `style 2: ${person} ${n}`);
+      for (let i = 0; i < 10; i += 1) await simulation.apps[SPAMMER]!.poke('note', `spam ${n} ${i}`);
+      await simulation.pass(1_000);
     }
     // To the older ones, the spammer looks like all others: it passes on what they refuse.
     expect([...neighbors[SPAMMER]!].filter((id) => !isOld(ids.indexOf(id)))).toEqual([]);
     expect(dismissed.filter(({ peer }) => peer === ids[SPAMMER]).length).toBeGreaterThan(0);
-    await town.apps[1]!.poke('note', 'from an old app');
-    await town.apps[11]!.poke('note', 'from a new app');
-    await town.apps[11]!.poke('note-2', 'style 3');
-    await town.pass(MINUTE_MS);
+    await simulation.apps[1]!.poke('note', 'from an old app');
+    await simulation.apps[11]!.poke('note', 'from a new app');
+    await simulation.apps[11]!.poke('note-2', 'style 3');
+    await simulation.pass(MINUTE_MS);
     const others = (person: number): number[] => people(1, SPAMMER).filter((each) => each !== person);
-    expect(hearers(town, 'from an old app')).toEqual(others(1));
-    expect(hearers(town, 'from a new app')).toEqual(others(11));
+    expect(hearers(simulation, 'from an old app')).toEqual(others(1));
+    expect(hearers(simulation, 'from a new app')).toEqual(others(11));
     // Old apps keep back what they refuse, and pass on marks that they do not know.
-    expect(hearers(town, 'style 3')).toEqual(expect.arrayContaining(fresh.filter((person) => person !== 11)));
-    await town.close();
+    expect(hearers(simulation, 'style 3')).toEqual(expect.arrayContaining(fresh.filter((person) => person !== 11)));
+    await simulation.close();
   },
   60_000,
 );
 
 // test/rules.md#silent
-test('members that pass nothing on give their places to others', async () => {
+test('members that pass nothing on give their slots to others', async () => {
   const LAST = 5;
-  const { town, ids, dismissed } = await street([
+  const { simulation, ids, dismissed } = await street([
     ...people(1, LAST).map(() => 'nothing'),
     ...people(LAST + 1, 15).map(() => EVERYTHING),
   ]);
   for (let minute = 0; minute < 10; minute += 1) {
     for (const person of people(1, LAST))
-      for (let n = 0; n < 5; n += 1) await town.apps[person]!.poke('note', `${person} ${minute} ${n}`);
-    await town.pass(MINUTE_MS);
+      for (let n = 0; n < 5; n += 1) await simulation.apps[person]!.poke('note', `${person} ${minute} ${n}`);
+    await simulation.pass(MINUTE_MS);
   }
   const isSilent = (peer: PeerId): boolean => ids.indexOf(peer) > LAST;
   const byOthers = dismissed.filter(({ by }) => by <= LAST);
   expect(byOthers.length).toBeGreaterThan(0);
   expect(byOthers.filter(({ peer }) => !isSilent(peer))).toEqual([]);
   for (const person of people(1, LAST))
-    expect(hearers(town, `${person} 9 4`)).toEqual(
+    expect(hearers(simulation, `${person} 9 4`)).toEqual(
       expect.arrayContaining(people(1, LAST).filter((other) => other !== person)),
     );
-  await town.close();
+  await simulation.close();
 }, 60_000);

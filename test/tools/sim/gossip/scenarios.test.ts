@@ -65,7 +65,7 @@ describe(`absence, seed ${SEED}`, () => {
 });
 
 describe(`doors, seed ${SEED}`, () => {
-  test('almost all friends link although one in five can be dialled, and most of the others find another door when some of those who carry links leave', () => {
+  test('almost all friends link although one in five can be dialled, and most of the others find another relay when some of the relays leave', () => {
     const result = simulate('doors', { nodes: 500, seed: SEED, messages: 2 });
     expect(result.directShare).toBeLessThan(0.45);
     expect(result.linkedShare).toBeGreaterThanOrEqual(0.97);

@@ -8,7 +8,7 @@ import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
 import type { Act, Bar, Violation } from './model.ts';
 import { ROLE_CHECKERS } from './role-checkers.ts';
-import { about, at, differences, labelsOf, membersByRoom, messagesIn, showsAll } from './views.ts';
+import { about, at, differences, labelsOf, membersByGroup, messagesIn, showsAll } from './views.ts';
 import type { World } from './world.ts';
 
 /** Yields what is wrong. */
@@ -27,7 +27,7 @@ export const CHECKERS = {
     promise: 'The plaintext of a group never reaches the app or the disk of a keeper, or of anybody never admitted',
     *always({ model }) {
       for (const { device, said, where } of model.reads)
-        if (!model.roomsFor(said).some((room) => room.wasOpenTo(device.person)))
+        if (!model.groupModelsFor(said).some((groupModel) => groupModel.wasOpenTo(device.person)))
           yield `${device.label} has ${about(said)} in ${where}, and was never let into that group`;
     },
   },
@@ -36,7 +36,12 @@ export const CHECKERS = {
     *always({ model }) {
       for (const { device, said, where } of model.reads) {
         const bar = said.bars.find((one) => model.keepsOut(one, device));
-        if (bar !== undefined && !said.room.isAbandoned && device !== said.by && model.roomsFor(said).length === 1)
+        if (
+          bar !== undefined &&
+          !said.groupModel.isAbandoned &&
+          device !== said.by &&
+          model.groupModelsFor(said).length === 1
+        )
           yield `${device.label} has ${about(said)} in ${where}, whose author knew of the ${bar.kind} by ${bar.by.label}`;
       }
     },
@@ -47,7 +52,7 @@ export const CHECKERS = {
       for (const { said } of model.reads) {
         const isOlder = (bar: Bar): boolean => (said.keySince ?? Infinity) < bar.step;
         const bar = said.bars.find((one) => isOlder(one) && devices.some((device) => model.keepsOut(one, device)));
-        if (bar !== undefined && !said.room.isAbandoned)
+        if (bar !== undefined && !said.groupModel.isAbandoned)
           yield `${about(said)} has a key from before the ${bar.kind} by ${bar.by.label}, of which its author knew`;
       }
     },
@@ -65,13 +70,13 @@ export const CHECKERS = {
     promise: 'A group that a device has left does not come back to it',
     *always({ model, opens }) {
       // A device that is linked anew lists all groups of the other one, also those from which that one is out.
-      for (const { device, room, name } of opens.filter(
+      for (const { device, groupModel, name } of opens.filter(
         (one) => one.isMember || !model.relinked.has(one.device.person),
       ))
         // A backup keeps the group if nobody stayed to hear of the leave, and its device may link the leaver.
         if (
-          !(room.isAbandoned && device.parent?.isRestored === true) &&
-          room.bars.some((bar) => bar.kind === 'leave' && bar.by === device && model.keepsOut(bar, device))
+          !(groupModel.isAbandoned && device.parent?.isRestored === true) &&
+          groupModel.bars.some((bar) => bar.kind === 'leave' && bar.by === device && model.keepsOut(bar, device))
         )
           yield `${device.label} has left "${name}", and has it again`;
     },
@@ -82,7 +87,7 @@ export const CHECKERS = {
     *always({ model, opens }) {
       for (const open of opens)
         for (const said of messagesIn(open, model))
-          if (said.room !== open.room && !model.roomsFor(said).includes(open.room))
+          if (said.groupModel !== open.groupModel && !model.groupModelsFor(said).includes(open.groupModel))
             yield `${at(open)} shows ${about(said)}, which was written in another group`;
     },
   },
@@ -115,11 +120,12 @@ export const CHECKERS = {
     promise: 'Each message follows all messages that its author had seen',
     *always({ model, opens }) {
       for (const open of opens) {
-        const [all, { room }] = [messagesIn(open, model), open];
+        const [all, { groupModel }] = [messagesIn(open, model), open];
         const later = new Set(all);
         for (const said of all) {
           later.delete(said);
-          const question = said.room === room && said.after.find((one) => one.room === room && later.has(one));
+          const question =
+            said.groupModel === groupModel && said.after.find((one) => one.groupModel === groupModel && later.has(one));
           if (question) yield `${at(open)} has ${about(said)} before ${about(question)}, which its author had`;
         }
       }
@@ -130,18 +136,18 @@ export const CHECKERS = {
     *settled(world) {
       const peopleAt = ({ group }: Open): string =>
         String(group.people.map(({ devices }) => `(${labelsOf(world, devices)})`).sort());
-      for (const members of membersByRoom(world)) yield* differences(members, peopleAt);
+      for (const members of membersByGroup(world)) yield* differences(members, peopleAt);
     },
   },
   ...ROLE_CHECKERS,
   'members-stay': {
     promise: 'An admitted person stays a member until somebody removes them',
     *settled({ model, opens }) {
-      for (const room of model.rooms.values())
-        for (const admission of room.admissions) {
+      for (const groupModel of model.groupModels.values())
+        for (const admission of groupModel.admissions) {
           const { by, epoch } = admission;
-          if (by.isGone || !model.stands(admission) || model.wasCut(by, room, epoch)) continue;
-          if (opens.some((open) => open.device === by && open.room === room && !open.isMember))
+          if (by.isGone || !model.stands(admission) || model.wasCut(by, groupModel, epoch)) continue;
+          if (opens.some((open) => open.device === by && open.groupModel === groupModel && !open.isMember))
             yield `${by.label} accepted a link of ${admission.inviter.label}, and is no member`;
         }
     },
@@ -150,7 +156,7 @@ export const CHECKERS = {
     promise: 'All members end up with the same messages, in the same order',
     *settled(world) {
       const textsAt = ({ group }: Open): string => group.history.map(({ data }) => data.text).join(' ');
-      for (const members of membersByRoom(world)) yield* differences(members.filter(showsAll), textsAt);
+      for (const members of membersByGroup(world)) yield* differences(members.filter(showsAll), textsAt);
     },
   },
   'nothing-lost': {
@@ -162,8 +168,8 @@ export const CHECKERS = {
             yield `${at(open)} has lost ${about(said)}, which it had shown`;
       for (const said of model.said.values()) {
         if (said.kind !== 'message' || said.takenBack !== undefined || !model.stands(said)) continue;
-        const open = opens.find(({ device, room }) => device === said.by && room === said.room);
-        if (open === undefined || !open.isMember || !showsAll(open) || model.wasCut(said.by, said.room)) continue;
+        const open = opens.find(({ device, groupModel }) => device === said.by && groupModel === said.groupModel);
+        if (open === undefined || !open.isMember || !showsAll(open) || model.wasCut(said.by, said.groupModel)) continue;
         if (!messagesIn(open, model).includes(said)) yield `${at(open)} has lost its own ${said.token}`;
       }
     },
@@ -174,7 +180,7 @@ export const CHECKERS = {
       for (const open of opens) {
         const [{ shown, hidden }, all] = [model.memoryOf(open), messagesIn(open, model)];
         for (const said of shown) {
-          if (said.takenBack?.room !== open.room || !model.stands(said.takenBack)) continue;
+          if (said.takenBack?.groupModel !== open.groupModel || !model.stands(said.takenBack)) continue;
           if (!all.includes(said)) {
             if (showsAll(open) && model.stands(said) && !hidden.has(said)) hidden.set(said, nowMs);
           } else if (hidden.has(said) || (said.takenBack.by === open.device && !hasLeftSince(open, said.takenBack)))
@@ -185,7 +191,11 @@ export const CHECKERS = {
     *settled({ model, opens }) {
       for (const open of opens.filter(({ isMember }) => isMember))
         for (const said of messagesIn(open, model))
-          if (said.takenBack?.room === open.room && model.stands(said.takenBack) && !model.wasCut(said.takenBack.by))
+          if (
+            said.takenBack?.groupModel === open.groupModel &&
+            model.stands(said.takenBack) &&
+            !model.wasCut(said.takenBack.by)
+          )
             yield `${at(open)} still shows ${about(said)}, which was taken back`;
     },
   },
@@ -194,12 +204,12 @@ export const CHECKERS = {
     promise: 'A message of somebody else is unread until a device of the person marks it, also if it comes late',
     *always({ model, opens }) {
       for (const open of opens.filter((one) => one.isMember && showsAll(one))) {
-        const [{ device, room, group }, memory] = [open, model.memoryOf(open)];
+        const [{ device, groupModel, group }, memory] = [open, model.memoryOf(open)];
         if (model.wasPutBack(device)) continue;
         const unread = new Set(group.unread.map((message) => model.messageOf(message)));
-        const marked = [...(room.marked.get(device.person) ?? [])];
+        const marked = [...(groupModel.marked.get(device.person) ?? [])];
         for (const said of messagesIn(open, model)) {
-          if (said.room !== room || said.by.person === device.person) continue;
+          if (said.groupModel !== groupModel || said.by.person === device.person) continue;
           if (memory.marked.has(said) && unread.has(said))
             yield `${at(open)} has marked ${about(said)}, and it is unread`;
           const isMarked = marked.some(({ by, step }) => by === said.by && step >= said.step);
@@ -226,12 +236,13 @@ export const CHECKERS = {
     *settled(world) {
       for (const [a, b] of siblingsIn(world))
         for (const open of a.open.values()) {
-          if (!open.isMember || world.model.wasCut(a, open.room) || world.model.wasCut(b, open.room)) continue;
+          if (!open.isMember || world.model.wasCut(a, open.groupModel) || world.model.wasCut(b, open.groupModel))
+            continue;
           // A private group that `b` has merged into another one.
           if ([...a.node!.me.hidden, ...a.unhidden].includes(open.name) && open.group.people.length === 1) continue;
           if (!open.group.people.some(({ me, devices }) => me && devices.includes(b.id)))
             yield `${at(open)} does not count ${b.label} as the same person`;
-          else if (![...b.open.values()].some(({ room }) => room === open.room))
+          else if (![...b.open.values()].some(({ groupModel }) => groupModel === open.groupModel))
             yield `${b.label} lacks the group that ${a.label} calls "${open.name}"`;
         }
     },
@@ -240,7 +251,7 @@ export const CHECKERS = {
     promise: 'Members who share a CRDT end up with the same state',
     *settled(world) {
       const itemsAt = ({ shared }: Open): string => String([...shared!.set.items].sort());
-      for (const members of membersByRoom(world))
+      for (const members of membersByGroup(world))
         yield* differences(
           members.filter(({ shared }) => shared !== undefined),
           itemsAt,
@@ -293,13 +304,13 @@ export const CHECKERS = {
       }
     },
   },
-  'apps-converge': appsConverge(membersByRoom),
+  'apps-converge': appsConverge(membersByGroup),
   'keepers-deliver': { promise: 'Members who only ever meet at a keeper get each other’s messages, after any absence' },
   'files-arrive': {
     promise: 'A file arrives unchanged from a member who has it, or from a keeper who was said to have all',
   },
   'links-are-limited': {
-    promise: 'An invite link admits no more people than it has places, and nobody after `uninvite`',
+    promise: 'An invite link admits no more people than its use limit, and nobody after `uninvite`',
   },
   'calls-take-effect': { promise: 'A call that resolves has had its effect, such as `part`, `mute` or `me.remove`' },
   'calls-end': { promise: 'Each call resolves or fails within ten minutes' },
@@ -321,8 +332,12 @@ function* listedThoughOut(world: World, isAtOnce: boolean): Iterable<string> {
   const { model, opens } = world;
   const untold = isAtOnce ? [] : untoldIn(world);
   for (const open of opens.filter((one) => !untold.includes(one)))
-    for (const bar of open.room.bars) {
-      if (!open.isMember || open.room.isAbandoned || (isAtOnce && (bar.by !== open.device || bar.kind === 'leave')))
+    for (const bar of open.groupModel.bars) {
+      if (
+        !open.isMember ||
+        open.groupModel.isAbandoned ||
+        (isAtOnce && (bar.by !== open.device || bar.kind === 'leave'))
+      )
         continue;
       const back = open.listed.find((device) => model.keepsOut(bar, device));
       if (back !== undefined) yield `${at(open)} lists ${back.label}, despite the ${bar.kind} by ${bar.by.label}`;
@@ -332,14 +347,14 @@ function* listedThoughOut(world: World, isAtOnce: boolean): Iterable<string> {
 /** Devices that are out and can reach no member, since those whom they know are destroyed. */
 function untoldIn(world: World): readonly Open[] {
   const { model, devices } = world;
-  const isOut = ({ room, device }: Open): boolean => room.bars.some((bar) => model.keepsOut(bar, device));
+  const isOut = ({ groupModel, device }: Open): boolean => groupModel.bars.some((bar) => model.keepsOut(bar, device));
   if (!devices.some(({ isGone }) => isGone)) return [];
-  return [...membersByRoom(world)].filter((members) => members.every(isOut)).flat();
+  return [...membersByGroup(world)].filter((members) => members.every(isOut)).flat();
 }
 
 /** A device that leaves deletes the group, and all that it knew of it. */
-function hasLeftSince({ device, room }: Open, act: Act): boolean {
-  return (room.leftAt.get(device) ?? -1) > act.step;
+function hasLeftSince({ device, groupModel }: Open, act: Act): boolean {
+  return (groupModel.leftAt.get(device) ?? -1) > act.step;
 }
 
 function tipsAt({ tips }: Device): readonly string[] {

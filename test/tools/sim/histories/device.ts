@@ -19,7 +19,7 @@ import { runGroupApp } from './group-apps.ts';
 import type { GroupApp } from './group-apps.ts';
 import { Disk } from './machine/disk.ts';
 import { machine } from './machine/machine.ts';
-import type { Data, Room } from './model.ts';
+import type { Data, GroupModel } from './model.ts';
 import type { World } from './world.ts';
 
 /** Protocol v2 names a secret by the start of its SHA-256, and an upgraded group keeps its secrets. */
@@ -31,8 +31,8 @@ export interface Open {
   readonly name: string;
   readonly group: Group<Data>;
   /** The group as the node gave it, without the counting of its members. */
-  readonly face: Group<Data>;
-  readonly room: Room;
+  readonly handle: Group<Data>;
+  readonly groupModel: GroupModel;
   readonly isMember: boolean;
   /** Whether it speaks protocol v3 on this device. */
   readonly hasRoles: boolean;
@@ -227,26 +227,26 @@ export class Device {
   }
 
   /** Keeps a group open, and lets the model see all that it emits. */
-  hold(face: Group<Data>): Open {
-    const [world, { name }] = [this.#world, face];
+  hold(handle: Group<Data>): Open {
+    const [world, { name }] = [this.#world, handle];
     this.closed.delete(name);
     const known = this.open.get(name);
     if (known !== undefined) return known;
-    const group = world.counted('group', face);
+    const group = world.counted('group', handle);
     // The API has no id of a group, of a reign or of a key, so this is the one look behind it.
-    const shell = () => (implementationOf(face) as GroupHandle).shell!;
-    let last: { readonly topic: string; readonly room: Room } | undefined;
+    const shell = () => (implementationOf(handle) as GroupHandle).shell!;
+    let last: { readonly topic: string; readonly groupModel: GroupModel } | undefined;
     const open: Open = {
       device: this,
       name,
       group,
-      face,
-      get room() {
-        if (last?.topic !== shell().name) last = { topic: shell().name, room: world.model.roomOf(shell(), this) };
-        return last.room;
+      handle,
+      get groupModel() {
+        if (last?.topic !== shell().name) last = { topic: shell().name, groupModel: world.model.roomOf(shell(), this) };
+        return last.groupModel;
       },
       get hasRoles() {
-        return face.protocolVersion === 3;
+        return handle.protocolVersion === 3;
       },
       get reign() {
         return this.hasRoles ? (shell().members as V3MembershipLog)['roster'].reign : undefined;
@@ -255,10 +255,10 @@ export class Device {
         return shell().members.secrets.map((id) => world.model.secrets.get(id.slice(0, SECRET_ID_LENGTH))!);
       },
       get isMember() {
-        return face.people.some(({ me }) => me);
+        return handle.people.some(({ me }) => me);
       },
       get listed() {
-        return world.devices.filter(({ id }) => face.people.some(({ devices }) => devices.includes(id)));
+        return world.devices.filter(({ id }) => handle.people.some(({ devices }) => devices.includes(id)));
       },
     };
     this.open.set(name, open);

@@ -13,11 +13,11 @@ const PROMPT_PURGES = 6;
 
 /** A message that was taken back and its edits, as far as they have to be erased. */
 function erasedWith(model: Model, message: Said): readonly Said[] {
-  const { takenBack, room } = message;
+  const { takenBack, groupModel } = message;
   const isErasable = ({ hasRoles }: Said): boolean => hasRoles || model.world.strict.has('text-stays');
-  if (takenBack?.room !== room || !isErasable(message) || !model.stands(takenBack)) return [];
+  if (takenBack?.groupModel !== groupModel || !isErasable(message) || !model.stands(takenBack)) return [];
   // Another group has a copy, or the take-back may have stopped counting.
-  if (model.roomsFor(message).length > 1 || model.wasCut(takenBack.by)) return [];
+  if (model.groupModelsFor(message).length > 1 || model.wasCut(takenBack.by)) return [];
   return [message, ...[...model.said.values()].filter((one) => one.original === message && isErasable(one))];
 }
 
@@ -37,8 +37,13 @@ export function expectErasedBackup({ model }: World, device: Device): (file: Uin
 }
 
 /** The keepers that the uploader of a text can still reach, whichever member that was. */
-function keepersOf({ model, devices }: World, { room, epoch }: Said, members: readonly Open[]): readonly Device[] {
-  if (members.length === 0 || devices.some((device) => model.wasCut(device, room, epoch) || device.wasFull)) return [];
+function keepersOf(
+  { model, devices }: World,
+  { groupModel, epoch }: Said,
+  members: readonly Open[],
+): readonly Device[] {
+  if (members.length === 0 || devices.some((device) => model.wasCut(device, groupModel, epoch) || device.wasFull))
+    return [];
   return devices.filter(({ id }) => members.every(({ group }) => group.keepers.some((keeper) => keeper.id === id)));
 }
 
@@ -54,7 +59,7 @@ export const ERASED: Checker = {
   *settled(world) {
     const { model, opens } = world;
     for (const said of [...model.said.values()].flatMap((message) => erasedWith(model, message))) {
-      const members = opens.filter(({ room, isMember }) => room === said.room && isMember);
+      const members = opens.filter(({ groupModel, isMember }) => groupModel === said.groupModel && isMember);
       for (const { device } of members)
         if (device.disk.has(said.token)) yield `${device.label} has ${about(said)} on its disk`;
       for (const { disk, label } of keepersOf(world, said, members))

@@ -68,7 +68,7 @@ async function start(world: World, { device }: Open, group: Open['group'], kind:
 export async function runGroupApp(world: World, open: Open): Promise<void> {
   const [{ model }, { device, name }, kind] = [world, open, groupApps.get(world)?.kind];
   if (kind === undefined || open.running !== undefined) return;
-  const running = (open.running = await device.call(start(world, open, open.face, kind)));
+  const running = (open.running = await device.call(start(world, open, open.handle, kind)));
   const { app } = running;
   for (const stream of ['changed$', 'published$', 'received$'] as const)
     (app[stream] as typeof app.changed$).subscribe(() => model.emitted(device, stream, app.storage.usedBytes));
@@ -95,19 +95,19 @@ export function appsConverge(membersOf: (world: World) => Iterable<readonly Open
           const said = model.said.get(token)!;
           if (open.running!.list().indexOf(token) < i) yield `${at(open)} has ${token} twice, or was revoked twice`;
           if (said.outcome === 'refused') yield `${at(open)} has ${token}, though it was refused`;
-          if (!model.roomsFor(said).includes(open.room)) yield `${at(open)} has ${token} of another group`;
+          if (!model.groupModelsFor(said).includes(open.groupModel)) yield `${at(open)} has ${token} of another group`;
         }
     },
     *settled(world) {
       const { model, devices } = world;
       for (const members of groupApps.has(world) ? membersOf(world) : []) {
-        const { room } = members[0]!;
+        const { groupModel } = members[0]!;
         const [first, ...others] = members.filter(({ running }) => running?.app.isComplete);
         for (const other of others)
           if (String(other.running!.list()) !== String(first!.running!.list()))
             yield `${at(first!)} has [${String(first!.running!.list())}], ${at(other)} has [${String(other.running!.list())}]`;
         // A call may be gone for good with the only device that had it.
-        const mayLack = devices.some((device) => device.wasFull || model.wasCut(device, room));
+        const mayLack = devices.some((device) => device.wasFull || model.wasCut(device, groupModel));
         for (const open of members) {
           if (open.running === undefined) yield `${at(open)} does not run`;
           else if (!open.running.app.isComplete && !mayLack) yield `${at(open)} stays incomplete`;
@@ -119,8 +119,13 @@ export function appsConverge(membersOf: (world: World) => Iterable<readonly Open
 }
 
 function* lostCalls(world: World, open: Open): Iterable<string> {
-  const [{ model }, { device, room, running }] = [world, open];
-  for (const said of model.wasCut(device, room) ? [] : groupApps.get(world)!.calls)
-    if (said.by === device && said.room === room && model.stands(said) && !running!.list().includes(said.token))
+  const [{ model }, { device, groupModel, running }] = [world, open];
+  for (const said of model.wasCut(device, groupModel) ? [] : groupApps.get(world)!.calls)
+    if (
+      said.by === device &&
+      said.groupModel === groupModel &&
+      model.stands(said) &&
+      !running!.list().includes(said.token)
+    )
       yield `${at(open)} has lost its own ${said.token}`;
 }

@@ -14,7 +14,7 @@ import { MEMBERS } from './steps/members.ts';
 import { MESSAGES } from './steps/messages.ts';
 import { hasRoles, ROLES } from './steps/roles.ts';
 import { SETTLING } from './steps/settling.ts';
-import { Dice } from './steps/step.ts';
+import { Picker } from './steps/step.ts';
 import type { Kind } from './steps/step.ts';
 import { World } from './world.ts';
 
@@ -183,122 +183,122 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
 
 /** Each step is drawn when the one before it has run. @param done the steps that have */
 function* draw(world: World, done: readonly Step[]): Iterable<Step> {
-  const dice = new Dice(world, seededRandom(`history ${world.seed}`));
-  const pauses = dice.pick(PAUSES_MS)!;
+  const picker = new Picker(world, seededRandom(`history ${world.seed}`));
+  const pauses = picker.pick(PAUSES_MS)!;
   const theme = THEMES[world.seed % THEMES.length]!;
-  const weights = drawWeights(dice, theme);
+  const weights = drawWeights(picker, theme);
   const total = weights.reduce((sum, [, weight]) => sum + weight, 0);
-  const drawn = function* (name: Name, from: Dice = dice): Iterable<Step> {
+  const drawn = function* (name: Name, from: Picker = picker): Iterable<Step> {
     const args = KINDS[name].draw(from);
     if (args !== undefined) yield [name, args, from.pick(pauses)] as Step;
   };
   // The model promises the most of a change that has reached everybody.
-  const changeOfRoles = function* (from: Dice, settlesOneIn: number): Iterable<Step> {
+  const changeOfRoles = function* (from: Picker, settlesOneIn: number): Iterable<Step> {
     const isUpgrade = world.opens.some((open) => !open.hasRoles) && !from.oneIn(4);
     for (const step of drawn(isUpgrade ? 'upgrade' : from.pick(ROLE_STEPS)!, from)) {
       yield step;
-      if (step[0] === 'setRole') yield* sequelOf(step[1], dice);
+      if (step[0] === 'setRole') yield* sequelOf(step[1], picker);
     }
     if (from.oneIn(settlesOneIn)) yield ['settle', {}];
   };
-  const apps = hasGroupApps(world.seed) ? new Dice(world, seededRandom(`apps ${world.seed}`)) : undefined;
-  const roles = hasRoles(world.seed) ? new Dice(world, seededRandom(`roles ${world.seed}`)) : undefined;
+  const apps = hasGroupApps(world.seed) ? new Picker(world, seededRandom(`apps ${world.seed}`)) : undefined;
+  const roles = hasRoles(world.seed) ? new Picker(world, seededRandom(`roles ${world.seed}`)) : undefined;
   if (apps !== undefined) yield* drawn('runInGroups', apps);
-  yield* opening(dice, theme);
+  yield* opening(picker, theme);
   if (roles?.oneIn(world.protocol === 2 ? 4 : 2) === true) yield* changeOfRoles(roles, 2);
-  const length = done.length + MIN_STEPS + dice.below(11);
+  const length = done.length + MIN_STEPS + picker.below(11);
   while (done.length < length) {
     // If all devices are gone, somebody buys one.
     if (world.users.length === 0) yield ['add', { device: `Eve${world.devices.length}` }];
-    let left = (dice.below(2 ** 30) / 2 ** 30) * total;
+    let left = (picker.below(2 ** 30) / 2 ** 30) * total;
     yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
     if (apps?.oneIn(3) === true) yield* drawn(apps.oneIn(6) ? 'restartInGroup' : 'callInGroup', apps);
     if (roles?.oneIn(10) === true) yield* changeOfRoles(roles, 8);
   }
-  if (world.isApart || 'absence' in theme.favours || dice.oneIn(6)) yield* drawn('takeTurns');
+  if (world.isApart || 'absence' in theme.favours || picker.oneIn(6)) yield* drawn('takeTurns');
   yield ['settle', { n: 100_000 }];
 }
 
 /** A new role is put to the test: a reader writes at once, and an admin removes somebody, also without the owner. */
-function* sequelOf({ by, group, whom, role }: Parameters<Kinds['setRole']['run']>[1], dice: Dice): Iterable<Step> {
-  const room = dice.world.find(by)?.open.get(group)?.room;
-  const open = dice.world.opens.find((one) => one.device.label === whom && one.room === room);
+function* sequelOf({ by, group, whom, role }: Parameters<Kinds['setRole']['run']>[1], picker: Picker): Iterable<Step> {
+  const groupModel = picker.world.find(by)?.open.get(group)?.groupModel;
+  const open = picker.world.opens.find((one) => one.device.label === whom && one.groupModel === groupModel);
   if (open === undefined) return;
   const place = { by: whom, group: open.name };
-  const other = dice.pick(open.listed.filter(({ label, person }) => label !== by && person !== open.device.person));
-  if (role === 'reader' && dice.oneIn(2)) yield ['send', { ...place, n: dice.number() }];
-  if (role !== 'admin' || other === undefined || !dice.oneIn(3)) return;
-  if (dice.oneIn(2)) yield ['leave', { by, group }];
+  const other = picker.pick(open.listed.filter(({ label, person }) => label !== by && person !== open.device.person));
+  if (role === 'reader' && picker.oneIn(2)) yield ['send', { ...place, n: picker.number() }];
+  if (role !== 'admin' || other === undefined || !picker.oneIn(3)) return;
+  if (picker.oneIn(2)) yield ['leave', { by, group }];
   yield ['settle', {}];
   yield ['remove', { ...place, whom: other.label, now: true }];
 }
 
 /** Each seed leaves out some kinds of steps, and favours a few, and those of its theme. */
-function drawWeights(dice: Dice, { favours }: Theme): readonly (readonly [Name, number])[] {
-  const share = dice.pick(Object.keys(favours).length === 0 ? [5, 8] : [1, 2, 5]);
+function drawWeights(picker: Picker, { favours }: Theme): readonly (readonly [Name, number])[] {
+  const share = picker.pick(Object.keys(favours).length === 0 ? [5, 8] : [1, 2, 5]);
   return (Object.keys(WEIGHTED) as Name[]).map((name) => {
-    const isIn = dice.below(10) < share || BASICS.includes(name);
-    const weight = isIn ? KINDS[name].weight * dice.pick([0.3, 0.3, 1, 1, 1, 3]) : 0;
-    return [name, weight + (favours[name] ?? 0) * dice.pick([0, 0.5, 1, 1, 1, 2, 2])];
+    const isIn = picker.below(10) < share || BASICS.includes(name);
+    const weight = isIn ? KINDS[name].weight * picker.pick([0.3, 0.3, 1, 1, 1, 3]) : 0;
+    return [name, weight + (favours[name] ?? 0) * picker.pick([0, 0.5, 1, 1, 1, 2, 2])];
   });
 }
 
 /** People, keepers, second devices and a first group. */
-function* opening(dice: Dice, theme: Theme): Iterable<Step> {
-  dice.groups = dice.pick(theme.groups ?? [1, 1, 1, 2])!;
-  const people = PEOPLE.slice(0, dice.pick(theme.people ?? [2, 2, 3, 3, 3, 4]));
-  dice.maxUsers = people.length + dice.pick(theme.moreDevices ?? [0, 1, 1, 2])!;
-  const keepers = ['Kim', 'Lee'].slice(0, dice.pick(theme.keepers ?? [0, 0, 0, 1, 1, 2]));
-  const [isSmall, isFriendly, keepsNothing] = [dice.oneIn(5), !dice.oneIn(4), !dice.oneIn(4)];
-  if ('publish' in theme.favours || dice.oneIn(8)) yield ['runTips', SETTLING.runTips.draw(dice)!];
+function* opening(picker: Picker, theme: Theme): Iterable<Step> {
+  picker.groups = picker.pick(theme.groups ?? [1, 1, 1, 2])!;
+  const people = PEOPLE.slice(0, picker.pick(theme.people ?? [2, 2, 3, 3, 3, 4]));
+  picker.maxUsers = people.length + picker.pick(theme.moreDevices ?? [0, 1, 1, 2])!;
+  const keepers = ['Kim', 'Lee'].slice(0, picker.pick(theme.keepers ?? [0, 0, 0, 1, 1, 2]));
+  const [isSmall, isFriendly, keepsNothing] = [picker.oneIn(5), !picker.oneIn(4), !picker.oneIn(4)];
+  if ('publish' in theme.favours || picker.oneIn(8)) yield ['runTips', SETTLING.runTips.draw(picker)!];
   for (const device of people) {
-    const limit = isSmall && dice.oneIn(2) ? dice.pick([{ keep: 3 }, { keep: 8 }, { latest: 3 }]) : {};
+    const limit = isSmall && picker.oneIn(2) ? picker.pick([{ keep: 3 }, { keep: 8 }, { latest: 3 }]) : {};
     yield ['add', { device, ...limit, ...(!keepsNothing && { keeps: true }) }];
   }
-  yield* befriendKeepers(dice, keepers, people, isFriendly);
-  yield* secondDevices(dice, theme, people);
-  yield* firstGroup(dice, people);
-  if (dice.oneIn(3)) yield ['settle', {}];
-  if ('keepApart' in theme.favours ? !dice.oneIn(3) : keepers.length > 0 && dice.oneIn(5)) yield ['keepApart', {}];
+  yield* befriendKeepers(picker, keepers, people, isFriendly);
+  yield* secondDevices(picker, theme, people);
+  yield* firstGroup(picker, people);
+  if (picker.oneIn(3)) yield ['settle', {}];
+  if ('keepApart' in theme.favours ? !picker.oneIn(3) : keepers.length > 0 && picker.oneIn(5)) yield ['keepApart', {}];
 }
 
 /** @param isFriendly whether everybody is a friend of each keeper */
 function* befriendKeepers(
-  dice: Dice,
+  picker: Picker,
   keepers: readonly string[],
   people: readonly string[],
   isFriendly: boolean,
 ): Iterable<Step> {
   for (const whom of keepers) {
     yield ['add', { device: whom, isKeeper: true }];
-    for (const by of people) if (by === 'Ann' || isFriendly || dice.oneIn(2)) yield ['befriend', { by, whom }];
+    for (const by of people) if (by === 'Ann' || isFriendly || picker.oneIn(2)) yield ['befriend', { by, whom }];
   }
 }
 
-function* secondDevices(dice: Dice, theme: Theme, people: readonly string[]): Iterable<Step> {
+function* secondDevices(picker: Picker, theme: Theme, people: readonly string[]): Iterable<Step> {
   for (const by of people)
-    if (dice.oneIn('link' in theme.favours ? 2 : 4) && dice.nextLabel(by) !== undefined)
+    if (picker.oneIn('link' in theme.favours ? 2 : 4) && picker.nextLabel(by) !== undefined)
       yield ['link', { by, device: `${by}2` }];
 }
 
-function* firstGroup(dice: Dice, people: readonly string[]): Iterable<Step> {
+function* firstGroup(picker: Picker, people: readonly string[]): Iterable<Step> {
   yield ['open', { by: 'Ann', group: 'trip' }];
   const inside = ['Ann'];
   for (const who of people.slice(1))
-    if (!dice.oneIn(6)) {
-      yield ['join', { by: dice.oneIn(2) ? 'Ann' : dice.pick(inside)!, group: 'trip', who }, 300];
+    if (!picker.oneIn(6)) {
+      yield ['join', { by: picker.oneIn(2) ? 'Ann' : picker.pick(inside)!, group: 'trip', who }, 300];
       inside.push(who);
     }
 }
 
 function describe(world: World): readonly string[] {
-  return world.opens.map(({ device, name, group, room, reign }) => {
+  return world.opens.map(({ device, name, group, groupModel, reign }) => {
     const people = group.people.map(({ devices, role }) => {
       const labels = devices.map((id) => world.find(id)?.label).join('+');
       return role === 'member' ? labels : `${labels}(${role})`;
     });
     const keepers = group.keepers.map(({ id, hasAll }) => `${world.find(id)?.label}${hasAll ? '' : '?'}`);
-    const number = [...world.model.rooms.values()].indexOf(room);
+    const number = [...world.model.groupModels.values()].indexOf(groupModel);
     const texts = group.history.map(({ data }) => /\d+/.exec(data.text));
     return `      ${device.label} "${name}" #${number}${reign ? `/${reign.slice(0, 4)}` : ''}: ${people.join(' ')} | ${keepers.join(' ')} | ${texts.join(' ')}`;
   });

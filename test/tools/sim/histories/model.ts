@@ -1,6 +1,6 @@
 /**
  * What the people of a history did, and what follows from it by the promises of the docs: who may read what, and who
- * has to be in which group. It knows nothing of keys, statements or shelves.
+ * has to be in which group. It knows nothing of keys, statements or keepers.
  *
  * An epoch ends when all devices have met, and agree. Two things that happen in one epoch may be concurrent. So the
  * model promises nothing of an act if a removal in the same epoch could have overruled it.
@@ -30,7 +30,7 @@ export interface Violation {
 /** Something that a device did in a group. */
 export interface Act {
   readonly by: Device;
-  readonly room: Room;
+  readonly groupModel: GroupModel;
   readonly step: number;
   readonly epoch: number;
   outcome: 'done' | 'refused' | 'unknown';
@@ -43,7 +43,7 @@ export interface Invitation {
   readonly link: string;
   readonly by: Device;
   readonly name: string;
-  readonly room: Room;
+  readonly groupModel: GroupModel;
   readonly places: number;
   readonly users: Set<Device>;
   isTakenBack: boolean;
@@ -81,7 +81,7 @@ export interface Bar extends Act {
 interface Cut {
   readonly hits: (device: Device) => boolean;
   /** `undefined`: in all groups. */
-  readonly room: Room | undefined;
+  readonly groupModel: GroupModel | undefined;
   /** The device that did it, whose own acts stand. */
   readonly by: Device | undefined;
   readonly step: number;
@@ -113,7 +113,7 @@ export interface Said extends Act {
 }
 
 /** A group, whatever each device calls it. */
-export class Room {
+export class GroupModel {
   readonly founder: string;
   readonly names = new Set<string>();
   readonly admissions: Admission[] = [];
@@ -177,7 +177,7 @@ export class Model {
   readonly said = new Map<string, Said>();
   /** People with a device that lost its siblings: by another link, a failed one, or a copy from before the first. */
   readonly relinked = new Set<string>();
-  readonly rooms = new Map<string, Room>();
+  readonly groupModels = new Map<string, GroupModel>();
   readonly gossip: GossipModel = new GossipModel(this);
   readonly roles: RolesModel = new RolesModel(this);
   /** The secrets that nodes have made, by the start of their SHA-256 in hex. */
@@ -190,7 +190,7 @@ export class Model {
   /** The step at which each key first sealed something. */
   readonly #keys = new Map<number, number>();
   #lastSaid: Said | undefined;
-  readonly #memories = new Map<Device, Map<Room, Memory>>();
+  readonly #memories = new Map<Device, Map<GroupModel, Memory>>();
   readonly world: World;
   /** Runs the checkers that have to hold at any time. */
   checkNow: () => void = () => undefined;
@@ -213,22 +213,22 @@ export class Model {
 
   // What happens.
 
-  act(by: Device, room: Room): Act {
-    return { by, room, step: this.step, epoch: this.epoch, outcome: 'unknown' };
+  act(by: Device, groupModel: GroupModel): Act {
+    return { by, groupModel, step: this.step, epoch: this.epoch, outcome: 'unknown' };
   }
 
   say(open: Open, kind: Said['kind'], number: number): Said {
     this.look([open]);
-    const { device, room, name, group } = open;
+    const { device, groupModel, name, group } = open;
     const said: Said = {
-      ...this.act(device, room),
+      ...this.act(device, groupModel),
       kind,
       token: tokenOf(number),
       atMs: this.world.nowMs,
       name,
       hasRoles: open.hasRoles,
       isByReader: group.people.some(({ me, role }) => me && role === 'reader'),
-      bars: room.bars.filter((bar) => this.hasHeard(open, bar)),
+      bars: groupModel.bars.filter((bar) => this.hasHeard(open, bar)),
       after: group.history.flatMap((message) => this.messageOf(message) ?? []),
       keptAt: new Map(),
     };
@@ -237,18 +237,18 @@ export class Model {
   }
 
   /** @param whom a person, or one device */
-  cut(whom: string | Device, room?: Room, by?: Device): void {
+  cut(whom: string | Device, groupModel?: GroupModel, by?: Device): void {
     const hits = (device: Device): boolean => device === whom || device.person === whom;
-    this.#cuts.push({ hits, room, by, step: this.step, epoch: this.epoch });
+    this.#cuts.push({ hits, groupModel, by, step: this.step, epoch: this.epoch });
   }
 
   bar(act: Act, kind: Bar['kind'], whom: string | Device, listed: readonly Device[]): Bar {
     const [person, device] = typeof whom === 'string' ? [whom, undefined] : [whom.person, whom];
-    const { room } = act;
-    const places = room.admissionsOf(person).length + Number(room.founder === person);
-    const isFirst = places === 1 && !room.bars.some((other) => other.person === person);
+    const { groupModel } = act;
+    const places = groupModel.admissionsOf(person).length + Number(groupModel.founder === person);
+    const isFirst = places === 1 && !groupModel.bars.some((other) => other.person === person);
     const bar = { ...act, kind, person, device, listed, isFirst, isLifted: false };
-    room.bars.push(bar);
+    groupModel.bars.push(bar);
     return bar;
   }
 
@@ -263,35 +263,35 @@ export class Model {
   forgets(device: Device, step: number): void {
     this.cut(device);
     this.gossip.forget(device);
-    for (const [room, { last }] of this.memoriesOf(device))
-      for (const bar of room.bars.filter((one) => one.kind === 'leave' && one.step > step)) {
+    for (const [groupModel, { last }] of this.memoriesOf(device))
+      for (const bar of groupModel.bars.filter((one) => one.kind === 'leave' && one.step > step)) {
         const knows = (seen: Memory['last']): boolean =>
           seen?.isMember === true && !bar.listed.some((one) => seen.listed.includes(one));
         const others = this.world.devices.filter((one) => one !== device && !one.isGone);
-        bar.isLifted ||= knows(last) && !others.some((one) => knows(this.memoriesOf(one).get(room)?.last));
+        bar.isLifted ||= knows(last) && !others.some((one) => knows(this.memoriesOf(one).get(groupModel)?.last));
       }
   }
 
   // What devices show.
 
   /** @param shell has a topic of its own after an upgrade */
-  roomOf(shell: GroupShell, { device, name }: Pick<Open, 'device' | 'name'>): Room {
-    const topic = [...this.rooms.keys()].find(
+  roomOf(shell: GroupShell, { device, name }: Pick<Open, 'device' | 'name'>): GroupModel {
+    const topic = [...this.groupModels.keys()].find(
       (one) => one === shell.name || shell.succeeds({ name: one, rules: 2 } as GroupShell),
     );
-    const room = this.rooms.get(topic ?? shell.name) ?? new Room(device.person);
-    this.rooms.set(topic ?? shell.name, room);
-    room.names.add(`${device.person}/${name}`);
-    return room;
+    const groupModel = this.groupModels.get(topic ?? shell.name) ?? new GroupModel(device.person);
+    this.groupModels.set(topic ?? shell.name, groupModel);
+    groupModel.names.add(`${device.person}/${name}`);
+    return groupModel;
   }
 
-  memoriesOf(device: Device): Map<Room, Memory> {
+  memoriesOf(device: Device): Map<GroupModel, Memory> {
     return this.#memories.get(device) ?? this.#memories.set(device, new Map()).get(device)!;
   }
 
-  memoryOf({ device, room }: Pick<Open, 'device' | 'room'>): Memory {
+  memoryOf({ device, groupModel }: Pick<Open, 'device' | 'groupModel'>): Memory {
     const memories = this.memoriesOf(device);
-    return memories.get(room) ?? memories.set(room, new Memory()).get(room)!;
+    return memories.get(groupModel) ?? memories.set(groupModel, new Memory()).get(groupModel)!;
   }
 
   /** The message behind an entry of a history, which may be edited. */
@@ -314,7 +314,8 @@ export class Model {
       this.log(`${device.label} in "${name}": ${event.name}, ${event.reason}`);
       // Two devices of the owner can hand over at once, or one can while the other removes it.
       const isRival = open.group.proposals.length > 0;
-      if (isRival && (event.name === 'two-faced' || !this.roles.isContested(open.room))) this.roles.contest(open.room);
+      if (isRival && (event.name === 'two-faced' || !this.roles.isContested(open.groupModel)))
+        this.roles.contest(open.groupModel);
       const isFalse =
         (event.name === 'two-faced' && this.#undone.size === 0 && !isRival) ||
         (event.name === 'stopped' && !device.disk.isFull) ||
@@ -387,38 +388,43 @@ export class Model {
    * @param outlivesAuthor no later removal of its author overrules it
    */
   stands(act: Act, outlivesAuthor: boolean = false): boolean {
-    const { by, room, step, epoch, outcome, isByOfficer } = act;
+    const { by, groupModel, step, epoch, outcome, isByOfficer } = act;
     if (outcome !== 'done' || this.#undone.get(by)?.some(([from, to]) => from < step && step < to)) return false;
-    const line = [...this.#lineOf(by, room)].filter(({ person }) => isByOfficer !== true || person === by.person);
-    const isNewcomer = room.admissions.some((one) => one.epoch === epoch && line.includes(one.by));
-    if (room.contestedEpochs.has(epoch) || this.roles.mayOverrule(act, isNewcomer)) return false;
+    const line = [...this.#lineOf(by, groupModel)].filter(({ person }) => isByOfficer !== true || person === by.person);
+    const isNewcomer = groupModel.admissions.some((one) => one.epoch === epoch && line.includes(one.by));
+    if (groupModel.contestedEpochs.has(epoch) || this.roles.mayOverrule(act, isNewcomer)) return false;
     const cuts = this.#cuts.filter((cut) => !outlivesAuthor || cut.by === undefined || cut.step < step);
     return !cuts.some(
-      (cut) => cut.epoch === epoch && (cut.room ?? room) === room && cut.by !== by && line.some(cut.hits),
+      (cut) =>
+        cut.epoch === epoch && (cut.groupModel ?? groupModel) === groupModel && cut.by !== by && line.some(cut.hits),
     );
   }
 
-  /** Whether anything may have put this device out, from an epoch on. Without a room: out of any group. */
-  wasCut(device: Device, room?: Room, fromEpoch: number = 0): boolean {
-    const isThere = (cut: Cut): boolean => room === undefined || (cut.room ?? room) === room;
+  /** Whether anything may have put this device out, from an epoch on. Without a group: out of any group. */
+  wasCut(device: Device, groupModel?: GroupModel, fromEpoch: number = 0): boolean {
+    const isThere = (cut: Cut): boolean => groupModel === undefined || (cut.groupModel ?? groupModel) === groupModel;
     return this.#cuts.some((cut) => cut.epoch >= fromEpoch && isThere(cut) && cut.hits(device));
   }
 
   /** Whether somebody else may have put this device out of any group, without its knowing. */
   mayBeOut(device: Device): boolean {
-    const line = [...this.rooms.values()].flatMap((room) => [...this.#lineOf(device, room)]);
+    const line = [...this.groupModels.values()].flatMap((groupModel) => [...this.#lineOf(device, groupModel)]);
     return this.#cuts.some((cut) => cut.epoch === this.epoch && cut.by !== device && [device, ...line].some(cut.hits));
   }
 
   /** Whether the author of an act may have lacked earlier epochs, such as a device on an old copy or from a backup. */
-  isBehind({ by, room, epoch }: Pick<Act, 'by' | 'room' | 'epoch'>): boolean {
+  isBehind({ by, groupModel, epoch }: Pick<Act, 'by' | 'groupModel' | 'epoch'>): boolean {
     const losses = this.#cuts.filter((cut) => cut.epoch === epoch && cut.by === undefined);
-    return losses.length > 0 && [...this.#lineOf(by, room)].some((device) => losses.some(({ hits }) => hits(device)));
+    return (
+      losses.length > 0 && [...this.#lineOf(by, groupModel)].some((device) => losses.some(({ hits }) => hits(device)))
+    );
   }
 
   /** The removals and leaves that may have hit a group. */
-  removalsIn(room: Room): readonly Pick<Act, 'by' | 'room' | 'epoch'>[] {
-    return this.#cuts.flatMap(({ by, epoch, room: where = room }) => (by && where === room ? { by, room, epoch } : []));
+  removalsIn(groupModel: GroupModel): readonly Pick<Act, 'by' | 'groupModel' | 'epoch'>[] {
+    return this.#cuts.flatMap(({ by, epoch, groupModel: where = groupModel }) =>
+      by && where === groupModel ? { by, groupModel, epoch } : [],
+    );
   }
 
   wasPutBack(device: Device): boolean {
@@ -428,7 +434,7 @@ export class Model {
   /** Whether a bar holds against this device now. */
   keepsOut(bar: Bar, device: Device): boolean {
     if (device.person !== bar.person || (bar.device ?? device) !== device || bar.isLifted) return false;
-    if (bar.room.admissionsOf(bar.person).some(({ step }) => step > bar.step)) return false;
+    if (bar.groupModel.admissionsOf(bar.person).some(({ step }) => step > bar.step)) return false;
     // Only the owner can remove an admin.
     if (bar.kind === 'remove' && this.roles.mayOverrule(bar, false, [bar.person])) return false;
     return this.stands(bar, this.world.strict.has('removal-undone') && bar.kind === 'remove');
@@ -451,28 +457,32 @@ export class Model {
   }
 
   /** The groups in which a text belongs: its own, and those that took the place of a private one. */
-  roomsFor(said: Said): readonly Room[] {
+  groupModelsFor(said: Said): readonly GroupModel[] {
     const { person } = said.by;
-    if (said.room.founder !== person) return [said.room];
-    const names = [...said.room.names].filter((name) => name.startsWith(`${person}/`));
-    const isOwn = (room: Room): boolean =>
-      room.founder === person &&
-      names.some((name) => room.names.has(name)) &&
-      !room.admissions.some(
+    if (said.groupModel.founder !== person) return [said.groupModel];
+    const names = [...said.groupModel.names].filter((name) => name.startsWith(`${person}/`));
+    const isOwn = (groupModel: GroupModel): boolean =>
+      groupModel.founder === person &&
+      names.some((name) => groupModel.names.has(name)) &&
+      !groupModel.admissions.some(
         ({ by, epoch, outcome }) => by.person !== person && epoch < said.epoch && outcome === 'done',
       );
     // A status belongs to the app's group object, which stays when a friend's group takes the place of an empty one.
-    const isHeir = (room: Room): boolean =>
-      names.some((name) => (said.kind === 'status' ? room.names : room.brought).has(name)) || isOwn(room);
-    return [said.room, ...[...this.rooms.values()].filter((room) => room !== said.room && isHeir(room))];
+    const isHeir = (groupModel: GroupModel): boolean =>
+      names.some((name) => (said.kind === 'status' ? groupModel.names : groupModel.brought).has(name)) ||
+      isOwn(groupModel);
+    return [
+      said.groupModel,
+      ...[...this.groupModels.values()].filter((groupModel) => groupModel !== said.groupModel && isHeir(groupModel)),
+    ];
   }
 
   /** The devices on whose word this one is in a group, and itself. */
-  #lineOf(device: Device, room: Room): ReadonlySet<Device> {
+  #lineOf(device: Device, groupModel: GroupModel): ReadonlySet<Device> {
     const line = new Set([device]);
     for (const one of line) {
       if (one.parent !== undefined) line.add(one.parent);
-      for (const { by, inviter } of room.admissionsOf(one.person)) line.add(by).add(inviter);
+      for (const { by, inviter } of groupModel.admissionsOf(one.person)) line.add(by).add(inviter);
     }
     return line;
   }

@@ -100,7 +100,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 52,
   },
   'absence-splits': {
-    fault: 'Letters expire after 30 days, and nobody answers one that lacks a key',
+    fault: 'Sealed boxes expire after 30 days, and nobody answers one that lacks a key',
     changes: [
       change(
         'groups/keepers/server/mailboxes.ts',

@@ -1,7 +1,7 @@
 /** The checkers of what only groups of protocol v3 promise. */
 import type { Checker } from './checkers.ts';
 import type { Open } from './device.ts';
-import { about, at, differences, labelsOf, membersByRoom, messagesIn } from './views.ts';
+import { about, at, differences, labelsOf, membersByGroup, messagesIn } from './views.ts';
 import type { World } from './world.ts';
 
 const membersOf = ({ opens }: World): readonly Open[] => opens.filter(({ isMember, hasRoles }) => isMember && hasRoles);
@@ -11,13 +11,14 @@ export const ROLE_CHECKERS = {
     promise: 'All members follow an upgrade, and none goes to v3 without one',
     *settled(world) {
       const { model, opens } = world;
-      for (const members of membersByRoom(world))
+      for (const members of membersByGroup(world))
         yield* differences(members, ({ group }) => `protocol v${group.protocolVersion}`);
       for (const open of opens.filter(({ isMember }) => isMember)) {
-        const { room, hasRoles } = open;
-        if (!hasRoles && room.splitEpoch < model.epoch && room.upgrades.some((act) => model.stands(act)))
+        const { groupModel, hasRoles } = open;
+        if (!hasRoles && groupModel.splitEpoch < model.epoch && groupModel.upgrades.some((act) => model.stands(act)))
           yield `${at(open)} was upgraded, and has protocol v2`;
-        if (hasRoles && world.protocol === 2 && room.upgrades.length === 0) yield `${at(open)} was never upgraded`;
+        if (hasRoles && world.protocol === 2 && groupModel.upgrades.length === 0)
+          yield `${at(open)} was never upgraded`;
       }
     },
   },
@@ -26,7 +27,7 @@ export const ROLE_CHECKERS = {
     *settled(world) {
       const rolesAt = ({ group }: Open): string =>
         `${group.people.map(({ devices, role }) => `${labelsOf(world, devices)}: ${role}`).sort()}; ${group.inviters}`;
-      for (const members of world.hasRoles ? membersByRoom(world) : []) yield* differences(members, rolesAt);
+      for (const members of world.hasRoles ? membersByGroup(world) : []) yield* differences(members, rolesAt);
     },
   },
   'roles-hold': {
@@ -34,10 +35,10 @@ export const ROLE_CHECKERS = {
     *settled(world) {
       const { roles } = world.model;
       for (const open of membersOf(world)) {
-        const { room, device, group } = open;
-        const [role, shown] = [roles.roleOf(room, device.person), group.people.find(({ me }) => me)!.role];
+        const { groupModel, device, group } = open;
+        const [role, shown] = [roles.roleOf(groupModel, device.person), group.people.find(({ me }) => me)!.role];
         if ((role ?? shown) !== shown) yield `${at(open)} has the role ${shown}, and not ${role}`;
-        if ((roles.invitersOf(room) ?? group.inviters) !== group.inviters)
+        if ((roles.invitersOf(groupModel) ?? group.inviters) !== group.inviters)
           yield `${at(open)} says that the inviters are the ${group.inviters}`;
       }
     },
@@ -57,7 +58,7 @@ export const ROLE_CHECKERS = {
       for (const open of membersOf(world)) {
         const tokens = [...open.group.history.map(({ data }) => data.text), ...(open.running?.list() ?? [])];
         for (const said of [...messagesIn(open, model), ...tokens.flatMap((token) => model.said.get(token) ?? [])])
-          if (said.room === open.room && model.roles.isVoid(said))
+          if (said.groupModel === open.groupModel && model.roles.isVoid(said))
             yield `${at(open)} shows ${about(said)}, who was a reader by then`;
       }
     },
@@ -66,8 +67,8 @@ export const ROLE_CHECKERS = {
     promise: 'The disk of a device that was removed or has left lacks a part of the current group key',
     *settled(world) {
       const { model, devices } = world;
-      for (const open of membersOf(world).filter(({ room }) => !room.isAbandoned))
-        for (const bar of open.room.bars)
+      for (const open of membersOf(world).filter(({ groupModel }) => !groupModel.isAbandoned))
+        for (const bar of open.groupModel.bars)
           for (const device of devices.filter((one) => model.keepsOut(bar, one) && bar.listed.includes(one)))
             if (open.secrets.every((secret) => device.disk.has(secret)))
               yield `${device.label} has the key of ${at(open)}, despite the ${bar.kind} by ${bar.by.label}`;

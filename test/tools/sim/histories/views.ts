@@ -8,25 +8,27 @@ export function messagesIn({ group }: Open, model: World['model']): readonly Sai
 }
 
 /** Whether its history has to be whole. A device that was full stores fewer messages, and says so. */
-export function showsAll({ device, room, group }: Open): boolean {
-  return device.traits.keep === undefined && !device.wasFull && !room.muters.has(device.person) && !group.hasOlder;
+export function showsAll({ device, groupModel, group }: Open): boolean {
+  return (
+    device.traits.keep === undefined && !device.wasFull && !groupModel.muters.has(device.person) && !group.hasOlder
+  );
 }
 
 /**
  * The members of each group who follow one owner. Two devices may never meet if both began with backups, or if the only
  * one that knew both addresses was destroyed, or follows another owner.
  */
-export function membersByRoom({ opens, devices, model }: World): Iterable<readonly Open[]> {
+export function membersByGroup({ opens, devices, model }: World): Iterable<readonly Open[]> {
   const isAnyGone = devices.some(({ isGone }) => isGone);
   const left = new Set(opens.filter(({ isMember }) => isMember));
   const all: Open[][] = [];
   for (const first of left) {
     const members = [first];
-    const isContested = model.roles.isContested(first.room);
+    const isContested = model.roles.isContested(first.groupModel);
     left.delete(first);
     for (const one of members)
       for (const other of left) {
-        if (other.room !== first.room || (isContested && other.reign !== one.reign)) continue;
+        if (other.groupModel !== first.groupModel || (isContested && other.reign !== one.reign)) continue;
         const areKnown = one.listed.includes(other.device) || other.listed.includes(one.device);
         const isRestored = one.device.isRestored && other.device.isRestored;
         const mayMeet = (areKnown || !isRestored) && (!(isAnyGone || isContested) || one.device.met.has(other.device));

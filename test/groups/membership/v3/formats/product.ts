@@ -2,7 +2,7 @@
 import { jest } from '@jest/globals';
 import { primitives } from '../../../../../src/base/crypto/index.ts';
 import { chunksIn, HashList } from '../../../../../src/groups/files/file-chunker.ts';
-import { seal as sealParcel } from '../../../../../src/groups/files/transfer-encryption.ts';
+import { seal as sealTransfer } from '../../../../../src/groups/files/transfer-encryption.ts';
 import { contextOf, idOfGroup, topicOf, type GroupCredentials } from '../../../../../src/groups/keys/credentials.ts';
 import { GroupCore } from '../../../../../src/groups/core/group-core.ts';
 import { DEFAULT_RETENTION } from '../../../../../src/groups/api/group-options.ts';
@@ -101,14 +101,14 @@ function logOf(input: Author, during: ReturnType<typeof coreOf>): Uint8Array {
 /** The first `put` of a member who finds an empty shelf. */
 function firstPut(input: Input<'shelf'>): Put {
   const [ring, keeper] = [ringOf(input, input.epochSecrets), input.keeper as PeerId];
-  const shelf = input.isAtMember ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)!;
+  const store = input.isAtMember ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)!;
   const puts: Put[] = [];
   const port: Partial<KeeperSyncPort> = {
     our: input.creator as PeerId,
     isInside: () => input.isAtMember,
     mayBegin: () => true,
     wants: () => true,
-    storeAt: () => shelf,
+    storeAt: () => store,
     hashOf: hashOfItem,
     encode: (value) => encodePayload(value),
     decode: dataIn,
@@ -123,8 +123,8 @@ function firstPut(input: Input<'shelf'>): Put {
     merge: () => false,
   });
   keeping.use([keeper], 0);
-  keeping.linked(shelf.id);
-  keeping.receivedState(shelf.id, { isClosed: false, chains: {} }, 0);
+  keeping.linked(store.id);
+  keeping.receivedState(store.id, { isClosed: false, chains: {} }, 0);
   return puts[0]!;
 }
 
@@ -235,11 +235,11 @@ const PRODUCT: Implementation = {
   async keptFile({ keeper, file, key: attachmentKey, part, content }) {
     const sealed = fileCipherFor(keeper as PeerId, { file, key: attachmentKey, size: 0, name: '', type: '' });
     const { result, key } = await drawing([], () => sealed.seal(part, bytes(content)));
-    return { fileKey: key, shelfId: sealed.shelf, item: hex(result) };
+    return { fileKey: key, shelfId: sealed.storeId, item: hex(result) };
   },
 
   async parcel({ form, key, content }) {
-    const [, pieces] = await sealParcel(form, bytes(key), bytes(content));
+    const [, pieces] = await sealTransfer(form, bytes(key), bytes(content));
     return { parcel: hex(Buffer.concat(pieces)) };
   },
 
@@ -276,10 +276,17 @@ const PRODUCT: Implementation = {
 
   async backup(input) {
     const [group, spare] = [groupOf(input), bytes(input.spare)];
-    const roll = admitOffline([], group, identityFromSeed(bytes(input.seed)), identityFromSeed(spare), 'backup', 0);
+    const statements = admitOffline(
+      [],
+      group,
+      identityFromSeed(bytes(input.seed)),
+      identityFromSeed(spare),
+      'backup',
+      0,
+    );
     const saved = {
       groups: { [`group/${input.groupName}`]: encodePayload({ ...group, person: group.creator }) },
-      [topicOf(group)]: { roll: encodePayload(roll) },
+      [topicOf(group)]: { roll: encodePayload(statements) },
     };
     const book = encodePayload({ version: 1, entries: [], topics: [] });
     const content = payloadOf({ name: input.name, spare, saved, pals: [], book });

@@ -208,8 +208,8 @@ export const REFERENCE: Implementation = {
     const ephemeral = privateKey('x25519', bytes(ephemeralSecret));
     const shared = diffieHellman({ privateKey: ephemeral, publicKey: createPublicKey(receiver) });
     const key = sha256(tag, publicKey(ephemeral), publicKey(receiver), shared);
-    const letter = join(publicKey(ephemeral), aead(key, ZERO_NONCE, tag, encode([bytes(epochSecret)])));
-    return { receiverKey: hex(publicKey(receiver)), key: hex(key), letter: hex(letter) };
+    const box = join(publicKey(ephemeral), aead(key, ZERO_NONCE, tag, encode([bytes(epochSecret)])));
+    return { receiverKey: hex(publicKey(receiver)), key: hex(key), letter: hex(box) };
   },
 
   fileName({ size }) {

@@ -9,9 +9,11 @@ import { expectEffect, kind, onDevice } from './step.ts';
 
 /** An act in each group, open or not, in which a device last saw another one, by its name for the group. */
 function actsOf({ model }: World, by: Device, other: Device): readonly (readonly [name: string, act: Act])[] {
-  return [...model.memoriesOf(by)].flatMap(([room, { last }]) => {
+  return [...model.memoriesOf(by)].flatMap(([groupModel, { last }]) => {
     if (last?.isMember !== true || !last.listed.includes(other) || !by.node!.groups.includes(last.name)) return [];
-    return (by.open.get(last.name)?.room ?? room) === room ? [[last.name, model.act(by, room)] as const] : [];
+    return (by.open.get(last.name)?.groupModel ?? groupModel) === groupModel
+      ? [[last.name, model.act(by, groupModel)] as const]
+      : [];
   });
 }
 
@@ -26,8 +28,8 @@ export const DEVICES = {
   /** A new device that is linked to nobody: of a new person, or of one who has others. */
   add: kind({
     weight: 0.3,
-    draw(dice): ({ device: string } & Traits) | undefined {
-      const device = dice.nextLabel(dice.pick(dice.world.users)?.person ?? 'Ann');
+    draw(picker): ({ device: string } & Traits) | undefined {
+      const device = picker.nextLabel(picker.pick(picker.world.users)?.person ?? 'Ann');
       return device === undefined ? undefined : { device };
     },
     async run(world, { device, ...traits }) {
@@ -38,11 +40,11 @@ export const DEVICES = {
   /** Links a new device, or one that has run on its own. */
   link: onDevice(
     2,
-    (dice) =>
-      dice.onDevice((by) => {
+    (picker) =>
+      picker.onDevice((by) => {
         const ours = by.node!.me.devices.map(({ id }) => id);
-        const apart = dice.world.users.filter(({ person, id }) => person === by.person && !ours.includes(id));
-        const device = (dice.oneIn(2) ? dice.pick(apart)?.label : undefined) ?? dice.nextLabel(by.person);
+        const apart = picker.world.users.filter(({ person, id }) => person === by.person && !ours.includes(id));
+        const device = (picker.oneIn(2) ? picker.pick(apart)?.label : undefined) ?? picker.nextLabel(by.person);
         return device === undefined ? undefined : { device };
       }),
     async (world, by, args) => {
@@ -55,7 +57,7 @@ export const DEVICES = {
       const inGroups = [...by.open.values()].filter(({ isMember }) => isMember);
       await world.stop(device);
       device.parent ??= by;
-      for (const { bars } of world.model.rooms.values())
+      for (const { bars } of world.model.groupModels.values())
         for (const bar of bars)
           bar.isLifted ||= known !== undefined && bar.person === by.person && bar.device !== undefined;
       // It gives up the devices that it had.
@@ -79,11 +81,11 @@ export const DEVICES = {
   /** `me.remove` */
   lose: onDevice(
     1.5,
-    (dice) =>
-      dice.onDevice(
+    (picker) =>
+      picker.onDevice(
         ({ node }) => {
-          const lost = dice.world.find(dice.pick(node!.me.devices.filter(({ isThis }) => !isThis))!.id);
-          return lost && { device: lost.label, now: !dice.oneIn(3) };
+          const lost = picker.world.find(picker.pick(node!.me.devices.filter(({ isThis }) => !isThis))!.id);
+          return lost && { device: lost.label, now: !picker.oneIn(3) };
         },
         ({ node }) => node!.me.devices.length > 1,
       ),
@@ -105,7 +107,7 @@ export const DEVICES = {
 
   backup: onDevice(
     1.5,
-    (dice) => dice.onDevice(() => ({ file: dice.number() })),
+    (picker) => picker.onDevice(() => ({ file: picker.number() })),
     async (world, by, { file }) => {
       const { me } = by.node!;
       const before = me.backups.map(({ id }) => id);
@@ -121,11 +123,11 @@ export const DEVICES = {
 
   revoke: onDevice(
     0.7,
-    (dice) => {
-      const [file, made] = dice.pick([...dice.world.backups]) ?? [];
+    (picker) => {
+      const [file, made] = picker.pick([...picker.world.backups]) ?? [];
       return (
         made &&
-        dice.onDevice(
+        picker.onDevice(
           () => ({ file: file! }),
           ({ person }) => person === made.by.person,
         )
@@ -148,12 +150,13 @@ export const DEVICES = {
 
   restore: kind({
     weight: 2,
-    draw(dice) {
-      const all = [...dice.world.backups];
+    draw(picker) {
+      const all = [...picker.world.backups];
       // People come back to the file that they know.
       const [file, made] =
-        dice.pick(all.some(([, one]) => one.isUsed) && dice.oneIn(2) ? all.filter(([, one]) => one.isUsed) : all) ?? [];
-      const device = made && dice.nextLabel(made.by.person);
+        picker.pick(all.some(([, one]) => one.isUsed) && picker.oneIn(2) ? all.filter(([, one]) => one.isUsed) : all) ??
+        [];
+      const device = made && picker.nextLabel(made.by.person);
       return device === undefined ? undefined : { device, file: file! };
     },
     async run(world, args) {
@@ -172,7 +175,7 @@ export const DEVICES = {
 
   rename: onDevice(
     0.5,
-    (dice) => dice.onDevice(({ person }) => ({ name: `${person} ${dice.number()}` })),
+    (picker) => picker.onDevice(({ person }) => ({ name: `${person} ${picker.number()}` })),
     async (world, by, { name }) => {
       if ((await world.try(by, () => by.node!.rename(name))).is === 'done' && by.node?.me.devices.length === 1)
         expectEffect(world, by, 'rename', () => by.node!.name === name);

@@ -5,24 +5,24 @@ import { DAY, HOUR, MINUTE, SECOND } from '../world.ts';
 import type { World } from '../world.ts';
 import { send } from './messages.ts';
 import { kind } from './step.ts';
-import type { Dice, Kind } from './step.ts';
+import type { Picker, Kind } from './step.ts';
 
 /** A fault of one device. Keepers have them, too, unless `fits` says otherwise. */
 function fault<More>(
   weight: number,
   fits: (device: Device) => boolean,
-  more: (dice: Dice) => More,
+  more: (picker: Picker) => More,
   run: (world: World, device: Device, args: More) => Promise<void> | void,
 ): Kind<{ device: string } & More> {
   return {
     weight,
     isFault: true,
-    draw(dice) {
-      const mayKeep = dice.oneIn(3);
-      const device = dice.pick(
-        (mayKeep ? dice.world.devices : dice.world.users).filter((one) => !one.isGone && fits(one)),
+    draw(picker) {
+      const mayKeep = picker.oneIn(3);
+      const device = picker.pick(
+        (mayKeep ? picker.world.devices : picker.world.users).filter((one) => !one.isGone && fits(one)),
       );
-      return device && { device: device.label, ...more(dice) };
+      return device && { device: device.label, ...more(picker) };
     },
     async run(world, args) {
       const device = world.find(args.device);
@@ -58,7 +58,7 @@ export const FAULTS = {
   visit: fault(
     2,
     (device) => !isOn(device) && isUser(device),
-    (dice) => ({ n: dice.number() }),
+    (picker) => ({ n: picker.number() }),
     (world, device, { n }) => visit(world, device, n),
   ),
 
@@ -68,7 +68,7 @@ export const FAULTS = {
   crashAtWrite: fault(
     1.5,
     isOn,
-    (dice) => ({ write: 1 + dice.below(6), isWritten: dice.oneIn(2) }),
+    (picker) => ({ write: 1 + picker.below(6), isWritten: picker.oneIn(2) }),
     (_world, device, { write, isWritten }) => {
       device.disk.crash = { writesLeft: write, isWritten, kill: () => device.kill() };
     },
@@ -95,7 +95,7 @@ export const FAULTS = {
   setClock: fault(
     0.7,
     () => true,
-    (dice) => ({ aheadMinutes: dice.pick([-660, -120, -1, 0, 1, 120, 660]) }),
+    (picker) => ({ aheadMinutes: picker.pick([-660, -120, -1, 0, 1, 120, 660]) }),
     (_world, device, { aheadMinutes }) => void (device.clockAheadMs = aheadMinutes * MINUTE),
   ),
 
@@ -130,7 +130,7 @@ export const FAULTS = {
   loseFrames: fault(
     2,
     ({ links, node }) => node !== undefined && links!.peers().length > 0,
-    (dice) => ({ link: dice.below(8), silenceMs: dice.pick([0, 2 * SECOND, 30 * SECOND]) }),
+    (picker) => ({ link: picker.below(8), silenceMs: picker.pick([0, 2 * SECOND, 30 * SECOND]) }),
     (_world, { links }, { link, silenceMs }) => {
       const peers = links!.peers();
       links!.breakLink(peers[link % peers.length]!, silenceMs);
@@ -152,7 +152,7 @@ export const FAULTS = {
   partition: kind({
     weight: 1.5,
     isFault: true,
-    draw: (dice) => ({ island: dice.world.users.filter(() => dice.oneIn(2)).map(({ label }) => label) }),
+    draw: (picker) => ({ island: picker.world.users.filter(() => picker.oneIn(2)).map(({ label }) => label) }),
     async run(world, { island }) {
       for (const device of world.devices) device.island = Number(island.includes(device.label));
       world.rewire();
@@ -185,7 +185,7 @@ export const FAULTS = {
   sleep: kind({
     weight: 1,
     isFault: true,
-    draw: (dice) => ({ hours: dice.pick([1, 30, 8 * 24, 32 * 24]) }),
+    draw: (picker) => ({ hours: picker.pick([1, 30, 8 * 24, 32 * 24]) }),
     run: (world, { hours }) => world.jump(hours * HOUR),
   }),
 
@@ -193,9 +193,9 @@ export const FAULTS = {
   absence: kind({
     weight: 0.5,
     isFault: true,
-    draw(dice) {
-      const visitors = dice.world.users.filter(() => dice.oneIn(3)).map(({ label }) => label);
-      return { visitors: visitors.slice(0, 2), everyDays: 7 + dice.below(22), times: 1 + dice.below(6) };
+    draw(picker) {
+      const visitors = picker.world.users.filter(() => picker.oneIn(3)).map(({ label }) => label);
+      return { visitors: visitors.slice(0, 2), everyDays: 7 + picker.below(22), times: 1 + picker.below(6) };
     },
     async run(world, { visitors, everyDays, times }) {
       for (const device of world.users) await world.stop(device);

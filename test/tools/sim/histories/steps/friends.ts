@@ -3,7 +3,7 @@ import { from, lastValueFrom, toArray } from 'rxjs';
 import type { GossipConfig } from '../../../../../src/wrapper/config.ts';
 import type { Device } from '../device.ts';
 import { expectEffect, onDevice, running } from './step.ts';
-import type { Dice } from './step.ts';
+import type { Picker } from './step.ts';
 
 const CONFIGS: readonly [Partial<GossipConfig>, ...Partial<GossipConfig>[]] = [
   { hops: 0 },
@@ -19,9 +19,9 @@ const CONFIGS: readonly [Partial<GossipConfig>, ...Partial<GossipConfig>[]] = [
 
 const hasTips = ({ tips }: Device): boolean => tips !== undefined;
 
-function drawOther(dice: Dice, among: readonly Device[]) {
-  return dice.onDevice((by) => {
-    const whom = dice.pick(among.filter(({ person }) => person !== by.person));
+function drawOther(picker: Picker, among: readonly Device[]) {
+  return picker.onDevice((by) => {
+    const whom = picker.pick(among.filter(({ person }) => person !== by.person));
     return whom && { whom: whom.label };
   });
 }
@@ -29,7 +29,7 @@ function drawOther(dice: Dice, among: readonly Device[]) {
 export const FRIENDS = {
   befriend: onDevice(
     1.5,
-    (dice) => drawOther(dice, dice.world.running),
+    (picker) => drawOther(picker, picker.world.running),
     async (world, by, { whom }) => {
       const other = running(world, whom);
       if (other === undefined) return false;
@@ -43,7 +43,7 @@ export const FRIENDS = {
   /** Somebody gets a link too late. */
   redeemTakenBack: onDevice(
     0.3,
-    (dice) => drawOther(dice, dice.world.running),
+    (picker) => drawOther(picker, picker.world.running),
     async (world, by, { whom }) => {
       const other = running(world, whom);
       if (other === undefined || other.node!.pals.targets().includes(by.id)) return false;
@@ -60,7 +60,7 @@ export const FRIENDS = {
 
   meet: onDevice(
     0.7,
-    (dice) => drawOther(dice, dice.world.devices),
+    (picker) => drawOther(picker, picker.world.devices),
     async (world, by, { whom }) => {
       const [other, { pals }] = [world.find(whom), by.node!];
       if (other === undefined) return false;
@@ -77,7 +77,7 @@ export const FRIENDS = {
 
   part: onDevice(
     0.5,
-    (dice) => drawOther(dice, dice.world.devices),
+    (picker) => drawOther(picker, picker.world.devices),
     async (world, by, { whom }) => {
       const [other, { pals }] = [world.find(whom), by.node!];
       if (other === undefined) return false;
@@ -89,9 +89,9 @@ export const FRIENDS = {
 
   block: onDevice(
     0.4,
-    (dice) => {
-      const args = drawOther(dice, dice.world.users);
-      return args && { ...args, on: !dice.oneIn(3) };
+    (picker) => {
+      const args = drawOther(picker, picker.world.users);
+      return args && { ...args, on: !picker.oneIn(3) };
     },
     async (world, by, { whom, on }) => {
       const [{ gossip }, other, { pals }] = [world.model, world.find(whom), by.node!];
@@ -107,7 +107,7 @@ export const FRIENDS = {
 
   publish: onDevice(
     4,
-    (dice) => dice.onDevice(() => ({ n: dice.number() }), hasTips),
+    (picker) => picker.onDevice(() => ({ n: picker.number() }), hasTips),
     async (world, by, { n }) => {
       if (by.tips === undefined) return false;
       const tip = world.model.gossip.publish(by, `tip ${n}`);
@@ -120,7 +120,7 @@ export const FRIENDS = {
 
   configure: onDevice(
     1,
-    (dice) => dice.onDevice(() => ({ change: dice.pick(CONFIGS) }), hasTips),
+    (picker) => picker.onDevice(() => ({ change: picker.pick(CONFIGS) }), hasTips),
     async (world, by, { change }) => {
       if (by.tips === undefined) return false;
       const confirmed = world.model.gossip.beforeChoice(by, change);
@@ -132,7 +132,7 @@ export const FRIENDS = {
   /** Stops the app, moves its seen-set out and in, and runs it again. */
   restartApp: onDevice(
     0.5,
-    (dice) => dice.onDevice(() => ({}), hasTips),
+    (picker) => picker.onDevice(() => ({}), hasTips),
     async (world, by) => {
       const [{ tips }, seen] = [by, by.node!.seen('tips')];
       if (tips === undefined) return false;
@@ -149,7 +149,7 @@ export const FRIENDS = {
   /** Sends bytes in an open topic. */
   broadcast: onDevice(
     0.5,
-    (dice) => dice.onDevice(() => ({ n: dice.number() })),
+    (picker) => picker.onDevice(() => ({ n: picker.number() })),
     async (world, by, { n }) => {
       const bootstrap = world.running.filter(({ topic }) => topic !== undefined).map(({ address }) => address);
       const joined = by.topic ?? (await world.try(by, () => by.node!.join({ name: 'news', bootstrap })));
@@ -162,7 +162,7 @@ export const FRIENDS = {
   /** Reads all that a page shows of a node. None of it may throw. */
   inspect: onDevice(
     1,
-    (dice) => dice.onDevice(() => ({})),
+    (picker) => picker.onDevice(() => ({})),
     async (world, by) => {
       const [node, tips, id] = [by.node!, by.tips?.app, world.model.gossip.lastId];
       await world.try(by, () => {

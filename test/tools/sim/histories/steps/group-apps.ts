@@ -3,20 +3,20 @@ import type { AppKind } from '../apps.ts';
 import { groupApps } from '../group-apps.ts';
 import { expectEffect, inGroup, kind } from './step.ts';
 
-/** These steps have their own dice, so their numbers lie apart from those of the other steps. */
+/** These steps have their own random source, so their numbers lie apart from those of the other steps. */
 const FIRST_NUMBER = 50_000;
 
 export const GROUP_APPS = {
   /** From now on each device runs the app in each group that it has open. */
   runInGroups: kind({
     weight: 0,
-    draw: (dice): { as: AppKind } => ({ as: dice.oneIn(3) ? 'agent' : 'object' }),
+    draw: (picker): { as: AppKind } => ({ as: picker.oneIn(3) ? 'agent' : 'object' }),
     run: async (world, { as }) => void groupApps.set(world, { kind: as, calls: [] }),
   }),
 
   callInGroup: inGroup(
     0,
-    (dice) => dice.inGroup(() => ({ n: FIRST_NUMBER + dice.number() })),
+    (picker) => picker.inGroup(() => ({ n: FIRST_NUMBER + picker.number() })),
     async (world, open, { n }) => {
       const { device, running } = open;
       if (running === undefined) return false;
@@ -32,7 +32,7 @@ export const GROUP_APPS = {
   /** Closes the app, which the device then runs again. */
   restartInGroup: inGroup(
     0,
-    (dice) => dice.inGroup(() => ({})),
+    (picker) => picker.inGroup(() => ({})),
     async (world, { device, running }) => {
       if (running === undefined) return false;
       if ((await world.try(device, () => running.app.configure({ hops: 1 }))).is === 'done')

@@ -8,28 +8,28 @@ import { about, at, messagesIn } from '../views.ts';
 import { DAY, SECOND } from '../world.ts';
 import type { World } from '../world.ts';
 import { expectEffect, inGroup } from './step.ts';
-import type { Dice } from './step.ts';
+import type { Picker } from './step.ts';
 
 /** A fifth of a simulated keeper: a person's latest files up to this size stay, whoever else uses it. */
 const KEPT_BYTES = 96 * 1_024;
 const WAYS = ['blob', 'stream', 'url'] as const;
 
-const numbered = (dice: Dice) => dice.inGroup(() => ({ n: dice.number() }));
+const numbered = (picker: Picker) => picker.inGroup(() => ({ n: picker.number() }));
 const numberOf = ({ token }: Said): number => Number(/\d+/.exec(token)![0]);
 
 /** One of the messages that a device shows. */
-function drawMessage(dice: Dice, fits: (said: Said, open: Open) => boolean) {
-  const fitting = (open: Open) => messagesIn(open, dice.world.model).filter((said) => fits(said, open));
-  const latest = (all: readonly Said[]) => dice.pick(dice.oneIn(2) ? all : all.slice(-1))!;
-  return dice.inGroup(
+function drawMessage(picker: Picker, fits: (said: Said, open: Open) => boolean) {
+  const fitting = (open: Open) => messagesIn(open, picker.world.model).filter((said) => fits(said, open));
+  const latest = (all: readonly Said[]) => picker.pick(picker.oneIn(2) ? all : all.slice(-1))!;
+  return picker.inGroup(
     (open) => ({ of: numberOf(latest(fitting(open))) }),
     (open) => fitting(open).length > 0,
   );
 }
 
-function drawOwn(dice: Dice) {
-  const isAny = dice.oneIn(20);
-  return drawMessage(dice, ({ by }, { device }) => isAny || by.person === device.person);
+function drawOwn(picker: Picker) {
+  const isAny = picker.oneIn(20);
+  return drawMessage(picker, ({ by }, { device }) => isAny || by.person === device.person);
 }
 
 function find({ model }: World, { group }: Open, number: number): { id: string; said: Said } | undefined {
@@ -46,13 +46,14 @@ export async function send(world: World, open: Open, number: number, photo?: Sai
 
 /** Whether somebody that this device can reach has the file, by what they were told. */
 function sourceOf(world: World, open: Open, said: Said): string | undefined {
-  const { device, group, room } = open;
+  const { device, group, groupModel } = open;
   const { file } = said.photo!.attachment;
-  const isSound = (one: Open): boolean => one.isMember && !one.device.isAiling && !world.model.wasCut(one.device, room);
-  if (!isSound(open) || said.takenBack !== undefined || said.room !== room) return undefined;
+  const isSound = (one: Open): boolean =>
+    one.isMember && !one.device.isAiling && !world.model.wasCut(one.device, groupModel);
+  if (!isSound(open) || said.takenBack !== undefined || said.groupModel !== groupModel) return undefined;
   const holder = world.opens.find(
     (other) =>
-      other.room === room &&
+      other.groupModel === groupModel &&
       isSound(other) &&
       device.links!.isUp(other.device.id) &&
       open.listed.includes(other.device) &&
@@ -123,9 +124,9 @@ export const MESSAGES = {
 
   edit: inGroup(
     2,
-    (dice) => {
-      const args = drawOwn(dice);
-      return args && { ...args, n: dice.number() };
+    (picker) => {
+      const args = drawOwn(picker);
+      return args && { ...args, n: picker.number() };
     },
     async (world, open, { of, n }) => {
       const found = find(world, open, of);
@@ -141,7 +142,7 @@ export const MESSAGES = {
   takeBack: inGroup(2, drawOwn, async (world, open, { of }) => {
     const found = find(world, open, of);
     if (found === undefined) return false;
-    const act = world.model.act(open.device, open.room);
+    const act = world.model.act(open.device, open.groupModel);
     act.outcome = (await world.try(open.device, () => open.group.takeBack(found.id))).is;
     if (act.outcome !== 'refused') found.said.takenBack = act;
     return undefined;
@@ -149,18 +150,18 @@ export const MESSAGES = {
 
   markRead: inGroup(
     3,
-    (dice) => dice.inGroup(() => ({})),
+    (picker) => picker.inGroup(() => ({})),
     async (world, open) => {
       const { model } = world;
-      const [{ device, room }, shown] = [open, messagesIn(open, model)];
+      const [{ device, groupModel }, shown] = [open, messagesIn(open, model)];
       // What a device does not show, it may mark along with the rest.
-      const all = open.group.hasOlder || room.muters.has(device.person) || device.traits.keep !== undefined;
+      const all = open.group.hasOlder || groupModel.muters.has(device.person) || device.traits.keep !== undefined;
       const marked = [
-        ...(room.marked.get(device.person) ?? []),
+        ...(groupModel.marked.get(device.person) ?? []),
         ...(all ? model.said.values() : model.memoryOf(open).shown),
         ...shown,
       ];
-      room.marked.set(
+      groupModel.marked.set(
         device.person,
         new Set([...marked, ...[...model.said.values()].filter((one) => one.kind === 'edit' || one.takenBack)]),
       );
@@ -171,22 +172,22 @@ export const MESSAGES = {
 
   showOlder: inGroup(
     1,
-    (dice) => dice.inGroup(() => ({ count: 1 + dice.below(20) })),
+    (picker) => picker.inGroup(() => ({ count: 1 + picker.below(20) })),
     async (world, { device, group }, { count }) => void (await world.try(device, () => group.showOlder(count))),
   ),
 
   mute: inGroup(
     0.5,
-    (dice) =>
-      dice.inGroup(({ listed, device }) => {
-        const whom = dice.pick(listed.filter(({ person }) => person !== device.person));
-        return whom && { whom: whom.label, on: !dice.oneIn(3), everywhere: dice.oneIn(2) };
+    (picker) =>
+      picker.inGroup(({ listed, device }) => {
+        const whom = picker.pick(listed.filter(({ person }) => person !== device.person));
+        return whom && { whom: whom.label, on: !picker.oneIn(3), everywhere: picker.oneIn(2) };
       }),
-    async (world, { device, group, room }, { whom, on, everywhere }) => {
+    async (world, { device, group, groupModel }, { whom, on, everywhere }) => {
       const personOf = () => group.people.find(({ devices }) => devices.includes(world.find(whom)?.id as never));
       const id = personOf()?.id;
       if (id === undefined) return false;
-      room.muters.add(device.person);
+      groupModel.muters.add(device.person);
       if ((await world.try(device, () => group.mute(id, on, { everywhere }))).is === 'done')
         expectEffect(world, device, 'mute', () => !on || !group.history.some(({ from }) => from.id === id));
       return undefined;
@@ -202,8 +203,8 @@ export const MESSAGES = {
   /** Waits for "You can go offline", for a while. */
   awaitKeeper: inGroup(
     0.5,
-    (dice) =>
-      dice.inGroup(
+    (picker) =>
+      picker.inGroup(
         () => ({}),
         ({ group }) => group.keepers.some(({ hasAll }) => !hasAll),
       ),
@@ -214,7 +215,7 @@ export const MESSAGES = {
 
   sendPhoto: inGroup(
     2,
-    (dice) => dice.inGroup(() => ({ n: dice.number(), kiB: dice.pick([1, 30, 30, 45, 45, 60, 90]) })),
+    (picker) => picker.inGroup(() => ({ n: picker.number(), kiB: picker.pick([1, 30, 30, 45, 45, 60, 90]) })),
     async (world, open, { n, kiB }) => {
       const bytes = Buffer.alloc(kiB * 1_024, `photo ${n} `);
       const about = { name: 'view.png', type: 'image/png' };
@@ -225,9 +226,9 @@ export const MESSAGES = {
 
   loadPhoto: inGroup(
     2,
-    (dice) => {
-      const args = drawMessage(dice, ({ photo }) => photo !== undefined);
-      return args && { ...args, way: dice.pick(WAYS) };
+    (picker) => {
+      const args = drawMessage(picker, ({ photo }) => photo !== undefined);
+      return args && { ...args, way: picker.pick(WAYS) };
     },
     async (world, open, { of, way }) => {
       const found = find(world, open, of);

@@ -5,7 +5,7 @@ import type { Terms } from '../roles-model.ts';
 import { at } from '../views.ts';
 import type { Outcome, World } from '../world.ts';
 import { expectEffect, inGroup } from './step.ts';
-import type { Dice } from './step.ts';
+import type { Picker } from './step.ts';
 
 /** Blocks of this many seeds create their groups under protocol v2 and v3 in turn. */
 const BLOCK = 100_000;
@@ -20,11 +20,11 @@ export const roleAt = ({ group }: Open): MemberRole | undefined => group.people.
 export const isOfficer = (role: MemberRole | undefined): boolean => role === 'owner' || role === 'admin';
 
 /** Mostly a group in which the device has one of these roles, and another person in it. */
-function withRole<More>(dice: Dice, roles: readonly string[], more: () => More) {
-  const isAny = dice.oneIn(6);
-  return dice.inGroup(
+function withRole<More>(picker: Picker, roles: readonly string[], more: () => More) {
+  const isAny = picker.oneIn(6);
+  return picker.inGroup(
     ({ listed, device }) => {
-      const whom = dice.pick(listed.filter(({ person }) => person !== device.person));
+      const whom = picker.pick(listed.filter(({ person }) => person !== device.person));
       return whom && { whom: whom.label, ...more() };
     },
     (open) => isAny || roles.includes(roleAt(open) ?? ''),
@@ -49,10 +49,13 @@ async function change(
   call: () => Promise<void>,
   may: (ours: MemberRole, ...theirs: readonly MemberRole[]) => boolean = (ours) => ours === 'owner',
 ): Promise<boolean> {
-  const [{ model }, { device, room }] = [world, open];
+  const [{ model }, { device, groupModel }] = [world, open];
   const people = [device.person, ...Object.keys(terms.roles ?? {})];
   const roles = people.flatMap((person) => model.roles.settledRoleOf(open, person) ?? []);
-  const act = { ...model.act(device, room), isByOfficer: isOfficer(model.roles.settledRoleOf(open, device.person)) };
+  const act = {
+    ...model.act(device, groupModel),
+    isByOfficer: isOfficer(model.roles.settledRoleOf(open, device.person)),
+  };
   const outcome = await world.try(device, call);
   if (roles.length === people.length)
     expectRight(world, open, `set ${JSON.stringify(terms)}`, outcome, may(roles[0]!, ...roles.slice(1)));
@@ -61,16 +64,16 @@ async function change(
 }
 
 /** Every other owner who leaves names a successor. */
-export function drawSuccessor(dice: Dice, open: Open): { successor?: string } {
+export function drawSuccessor(picker: Picker, open: Open): { successor?: string } {
   const others = roleAt(open) === 'owner' ? open.listed.filter(({ person }) => person !== open.device.person) : [];
-  return others.length > 0 && dice.oneIn(2) ? { successor: dice.pick(others)!.label } : {};
+  return others.length > 0 && picker.oneIn(2) ? { successor: picker.pick(others)!.label } : {};
 }
 
 async function follow(world: World, open: Open): Promise<false | void> {
-  const [{ roles }, { device, group, room }] = [world.model, open];
+  const [{ roles }, { device, group, groupModel }] = [world.model, open];
   const proposal = group.proposals.at(-1);
   if (proposal === undefined) return false;
-  if (!roles.isContested(room)) roles.contest(room);
+  if (!roles.isContested(groupModel)) roles.contest(groupModel);
   if ((await world.try(device, () => group.follow(proposal.person))).is === 'done')
     expectEffect(
       world,
@@ -83,14 +86,14 @@ async function follow(world: World, open: Open): Promise<false | void> {
 export const ROLES = {
   upgrade: inGroup(
     1,
-    (dice) =>
-      dice.inGroup(
+    (picker) =>
+      picker.inGroup(
         () => ({}),
         ({ hasRoles }) => !hasRoles,
-      ) ?? dice.inGroup(() => ({})),
-    async (world, { device, group, room }) => {
-      const act = world.model.act(device, room);
-      room.upgrades.push(act);
+      ) ?? picker.inGroup(() => ({})),
+    async (world, { device, group, groupModel }) => {
+      const act = world.model.act(device, groupModel);
+      groupModel.upgrades.push(act);
       act.outcome = (await world.try(device, () => group.upgrade())).is;
       if (act.outcome === 'done') expectEffect(world, device, 'upgrade', () => group.protocolVersion === 3);
     },
@@ -98,9 +101,9 @@ export const ROLES = {
 
   setRole: inGroup(
     12,
-    (dice) =>
-      withRole(dice, ['owner', 'admin'], () => ({
-        role: dice.pick(['admin', 'admin', 'member', 'reader', 'reader'] as const),
+    (picker) =>
+      withRole(picker, ['owner', 'admin'], () => ({
+        role: picker.pick(['admin', 'admin', 'member', 'reader', 'reader'] as const),
       })),
     async (world, open, { whom, role }) => {
       const target = world.find(whom);
@@ -118,7 +121,8 @@ export const ROLES = {
 
   setInviters: inGroup(
     2,
-    (dice) => withRole(dice, ['owner'], () => ({ inviters: dice.pick(['admins', 'admins', 'members'] as const) })),
+    (picker) =>
+      withRole(picker, ['owner'], () => ({ inviters: picker.pick(['admins', 'admins', 'members'] as const) })),
     async (world, open, { inviters }) => {
       if (await change(world, open, { inviters }, () => open.group.setInviters(inviters)))
         expectEffect(world, open.device, 'setInviters', () => open.group.inviters === inviters);
@@ -127,7 +131,7 @@ export const ROLES = {
 
   handOver: inGroup(
     5,
-    (dice) => withRole(dice, ['owner'], () => ({})),
+    (picker) => withRole(picker, ['owner'], () => ({})),
     async (world, open, { whom }) => {
       const target = world.find(whom);
       const person = personOf(open, target);
@@ -142,28 +146,28 @@ export const ROLES = {
   /** Somebody proposes to continue without the owner, rather where there is none. Those who are online follow. */
   takeOver: inGroup(
     2,
-    (dice) => {
+    (picker) => {
       const hasNoOwner = ({ group }: Open): boolean => !group.people.some(({ role }) => role === 'owner');
       return (
-        dice.inGroup(() => ({}), hasNoOwner) ??
-        dice.inGroup(
+        picker.inGroup(() => ({}), hasNoOwner) ??
+        picker.inGroup(
           () => ({}),
           (open) => roleAt(open) !== 'owner',
         )
       );
     },
     async (world, open) => {
-      const [{ roles }, { device, group, room, hasRoles }] = [world.model, open];
+      const [{ roles }, { device, group, groupModel, hasRoles }] = [world.model, open];
       if (!hasRoles) return false;
-      roles.contest(room, device);
+      roles.contest(groupModel, device);
       const outcome = await world.try(device, () => group.takeOver());
       // A device that was removed may be in by a sibling's claim alone, from which it signs no succession.
-      if (!world.model.wasCut(device, room)) expectRight(world, open, 'take over', outcome, true);
+      if (!world.model.wasCut(device, groupModel)) expectRight(world, open, 'take over', outcome, true);
       if (outcome.is !== 'done') return undefined;
       expectEffect(world, device, 'takeOver', () => roleAt(open) === 'owner');
       await world.pass(3_000);
       for (const other of world.opens)
-        if (other.room === room && other.device.node !== undefined) await follow(world, other);
+        if (other.groupModel === groupModel && other.device.node !== undefined) await follow(world, other);
       return undefined;
     },
   ),
@@ -171,8 +175,8 @@ export const ROLES = {
   /** Somebody who was away accepts a proposal. */
   follow: inGroup(
     4,
-    (dice) =>
-      dice.inGroup(
+    (picker) =>
+      picker.inGroup(
         () => ({}),
         ({ group }) => group.proposals.length > 0,
       ),

@@ -2,8 +2,8 @@
 import type { AppKind } from '../apps.ts';
 import { check } from '../checkers.ts';
 import type { Device, Open } from '../device.ts';
-import type { Room, Said } from '../model.ts';
-import { about, at, membersByRoom, messagesIn, showsAll } from '../views.ts';
+import type { GroupModel, Said } from '../model.ts';
+import { about, at, membersByGroup, messagesIn, showsAll } from '../views.ts';
 import { MINUTE, SECOND } from '../world.ts';
 import type { World } from '../world.ts';
 import { load, send } from './messages.ts';
@@ -43,15 +43,17 @@ async function settle(world: World, number: number | undefined): Promise<void> {
 function noteSplits(world: World): void {
   const [{ roles }, members] = [world.model, world.opens.filter(({ isMember, hasRoles }) => isMember && hasRoles)];
   for (const open of members) {
-    const { room, reign, listed, device, group } = open;
+    const { groupModel, reign, listed, device, group } = open;
     const isEstranged = (other: Open): boolean =>
-      other.room === room &&
+      other.groupModel === groupModel &&
       other.reign !== reign &&
       ((!listed.includes(other.device) && !other.listed.includes(device)) || roles.maySplitSilently(open));
-    if (!roles.isContested(room) && (group.proposals.length > 0 || members.some(isEstranged))) roles.contest(room);
+    if (!roles.isContested(groupModel) && (group.proposals.length > 0 || members.some(isEstranged)))
+      roles.contest(groupModel);
   }
-  const rooms = [...membersByRoom(world)].map(([first]) => first!.room);
-  for (const [i, room] of rooms.entries()) if (rooms.indexOf(room) < i) room.splitEpoch = world.model.epoch;
+  const groupModels = [...membersByGroup(world)].map(([first]) => first!.groupModel);
+  for (const [i, groupModel] of groupModels.entries())
+    if (groupModels.indexOf(groupModel) < i) groupModel.splitEpoch = world.model.epoch;
 }
 
 async function converge(world: World, firstSeconds: number = 8): Promise<void> {
@@ -69,7 +71,7 @@ async function converge(world: World, firstSeconds: number = 8): Promise<void> {
 interface Turn {
   readonly where: string;
   readonly device: Device;
-  readonly room: Room;
+  readonly groupModel: GroupModel;
   readonly listed: readonly Device[];
   readonly keepers: readonly string[];
   /** `undefined` if the device does not show all. */
@@ -77,20 +79,21 @@ interface Turn {
 }
 
 function turnOf(world: World, open: Open): Turn {
-  const { device, room, listed, group } = open;
+  const { device, groupModel, listed, group } = open;
   const keepers = group.keepers.flatMap(({ id, hasAll }) => (hasAll && !world.find(id)!.wasFull ? id : []));
   const messages = showsAll(open) ? messagesIn(open, world.model) : undefined;
-  return { where: at(open), device, room, listed, keepers, messages };
+  return { where: at(open), device, groupModel, listed, keepers, messages };
 }
 
 /** A message that is missing, though its author and the reader were both told that the same keeper has all. */
 function missingAfter({ model }: World, turns: readonly Turn[], sent: readonly Said[]): string | undefined {
   for (const said of sent.filter((one) => model.stands(one))) {
-    const author = turns.find(({ device, room }) => device === said.by && room === said.room);
-    for (const { where, device, room, listed, keepers, messages } of turns) {
-      if (room !== said.room || messages?.includes(said) !== false) continue;
+    const author = turns.find(({ device, groupModel }) => device === said.by && groupModel === said.groupModel);
+    for (const { where, device, groupModel, listed, keepers, messages } of turns) {
+      if (groupModel !== said.groupModel || messages?.includes(said) !== false) continue;
       const isIn =
-        model.stands({ ...model.act(device, room), outcome: 'done' }) && !model.wasCut(device, room, model.epoch);
+        model.stands({ ...model.act(device, groupModel), outcome: 'done' }) &&
+        !model.wasCut(device, groupModel, model.epoch);
       const areMembers = isIn && listed.includes(said.by) && author?.listed.includes(device);
       if (areMembers && keepers.some((id) => author!.keepers.includes(id))) return `${where} lacks ${about(said)}`;
     }
@@ -133,20 +136,20 @@ const NUMBERS = 100;
 export const SETTLING = {
   settle: kind({
     weight: 1,
-    draw: (dice): { n?: number } => (dice.oneIn(3) ? { n: NUMBERS * (10 + dice.number()) } : {}),
+    draw: (picker): { n?: number } => (picker.oneIn(3) ? { n: NUMBERS * (10 + picker.number()) } : {}),
     run: (world, { n }) => settle(world, n),
   }),
 
   takeTurns: kind({
     weight: 0.4,
-    draw: (dice) =>
-      dice.world.devices.some(({ traits }) => traits.isKeeper) ? { n: NUMBERS * (10 + dice.number()) } : undefined,
+    draw: (picker) =>
+      picker.world.devices.some(({ traits }) => traits.isKeeper) ? { n: NUMBERS * (10 + picker.number()) } : undefined,
     run: (world, { n }) => takeTurns(world, n),
   }),
 
   runTips: kind({
     weight: 0,
-    draw: (dice): { as: AppKind } => ({ as: dice.pick(['agent', 'object']) }),
+    draw: (picker): { as: AppKind } => ({ as: picker.pick(['agent', 'object']) }),
     run: async (world, { as }) => void (world.app = as),
   }),
 };

@@ -1,4 +1,4 @@
-/** What a kind of step is, and the dice with which it draws its arguments. */
+/** What a kind of step is, and the picker with which it draws its arguments. */
 import type { Random } from '../../../../../src/base/random.ts';
 import type { Device, Open } from '../device.ts';
 import type { World } from '../world.ts';
@@ -10,7 +10,7 @@ export interface Kind<Args> {
   /** A fault of the surroundings, and no call of the API. */
   readonly isFault?: boolean;
   /** @returns `undefined` if the step makes no sense now */
-  draw(dice: Dice): Args | undefined;
+  draw(picker: Picker): Args | undefined;
   /** @returns `false` if it makes no sense, since shrinking has dropped a step that it needs */
   run(world: World, args: Args): Promise<false | void>;
 }
@@ -18,14 +18,14 @@ export interface Kind<Args> {
 export const kind = <Args>(given: Kind<Args>): Kind<Args> => given;
 
 /** Names a group of a device. */
-export interface Place {
+export interface DeviceInGroup {
   readonly by: string;
   readonly group: string;
 }
 
 export const GROUPS = ['trip', 'home', 'notes'] as const;
 
-export class Dice {
+export class Picker {
   readonly world: World;
   /** How many of {@link GROUPS} this history uses. */
   groups = 1;
@@ -73,7 +73,10 @@ export class Dice {
   }
 
   /** Arguments for a step in an open group. */
-  inGroup<More>(more: (open: Open) => More | undefined, fits?: (open: Open) => boolean): (Place & More) | undefined {
+  inGroup<More>(
+    more: (open: Open) => More | undefined,
+    fits?: (open: Open) => boolean,
+  ): (DeviceInGroup & More) | undefined {
     const open = this.open(fits);
     const args = open && more(open);
     return open && args && { by: open.device.label, group: open.name, ...args };
@@ -103,9 +106,9 @@ export function running(world: World, label: string): Device | undefined {
 /** A kind of step in an open group. */
 export function inGroup<More>(
   weight: number,
-  draw: (dice: Dice) => (Place & More) | undefined,
+  draw: (picker: Picker) => (DeviceInGroup & More) | undefined,
   run: (world: World, open: Open, args: More) => Promise<false | void>,
-): Kind<Place & More> {
+): Kind<DeviceInGroup & More> {
   return {
     weight,
     draw,
@@ -119,7 +122,7 @@ export function inGroup<More>(
 /** A kind of step on a running device. */
 export function onDevice<More>(
   weight: number,
-  draw: (dice: Dice) => ({ by: string } & More) | undefined,
+  draw: (picker: Picker) => ({ by: string } & More) | undefined,
   run: (world: World, device: Device, args: More) => Promise<false | void>,
 ): Kind<{ by: string } & More> {
   return {
