@@ -1,6 +1,6 @@
 /** The effects of one event in a group's core, which `group-shell.ts` performs. */
 import type { PeerId } from '../../base/ids.ts';
-import type { KeeperRequest } from '../keepers/client/keeper-selection.ts';
+import type { KeeperRequest } from '../keepers/client/keeper-ports.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 
 /** The marks of a group's broadcasts: `said` for a stored message, and `now` for an ephemeral one. */

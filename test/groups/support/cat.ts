@@ -1,6 +1,6 @@
 /** Cat, a friend who keeps for a group. Its members visit her one after the other. */
 import type { GroupCore } from '../../../src/groups/core/group-core.ts';
-import type { KeeperRequest } from '../../../src/groups/keepers/client/keeper-selection.ts';
+import type { KeeperRequest } from '../../../src/groups/keepers/client/keeper-ports.ts';
 import type { KeeperSync } from '../../../src/groups/keepers/client/keeper-sync.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../../../src/groups/keepers/server/wire.ts';

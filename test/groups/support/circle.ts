@@ -11,7 +11,7 @@ import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import * as keeperCode from '../../../src/groups/keepers/client/keeper-chunk.ts';
 import type { EventOutcome } from '../../../src/groups/core/event-outcome.ts';
 import type { Retention } from '../../../src/groups/messages/message-store.ts';
-import type { KeeperRequest } from '../../../src/groups/keepers/client/keeper-selection.ts';
+import type { KeeperRequest } from '../../../src/groups/keepers/client/keeper-ports.ts';
 import type { Entry } from '../../../src/groups/messages/message-log.ts';
 import type { KnownPerson, GroupUpdate } from '../../../src/groups/core/group-update-types.ts';
 import { CausalOrder } from '../../../src/groups/messages/causal-order.ts';

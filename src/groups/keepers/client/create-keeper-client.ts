@@ -4,7 +4,7 @@ import { dataIn, encodePayload } from '../../../marks/payload.ts';
 import { Uploads } from '../redaction/upload-index.ts';
 import { hashOfItem } from '../server/item-hash.ts';
 import { FormerKeepers } from './former-keepers.ts';
-import type { GroupKeepersPort, KeeperRequest } from './keeper-selection.ts';
+import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor } from './remote-store-state.ts';

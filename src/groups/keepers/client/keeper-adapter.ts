@@ -1,26 +1,7 @@
 /** Sends the keeper requests of a group's core, and feeds the answers back as events. I/O adapter. */
-import type { PeerId } from '../../../base/ids.ts';
-import type { KeeperLinks } from './keeper-links.ts';
-import type { MemberStores } from '../server/member-stores.ts';
-import type { KeeperRequest } from './keeper-selection.ts';
+import type { KeeperAdapterPort, KeeperRequest } from './keeper-ports.ts';
 import { keeperCode$ } from './keeper-loader.ts';
-import type { KeeperSync } from './keeper-sync.ts';
 import type { StoreRequests } from './store-requests.ts';
-import type { Redacted, Redaction } from '../redaction/upload-index.ts';
-
-export interface KeeperAdapterPort {
-  readonly our: PeerId;
-  readonly keepers: KeeperLinks;
-  readonly members: MemberStores;
-  isMember(peer: PeerId): boolean;
-  /** Runs an event of the core. */
-  runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
-  /** Called when a friend reports its addresses. */
-  introduced(keeper: PeerId, addresses: unknown): void;
-  /** Called when a keeper refused a mailbox item, or was gone before it got one. */
-  returned(keeper: PeerId): void;
-  redacted(job: Redaction, how: Redacted): void;
-}
 
 export class KeeperAdapter {
   readonly #port: KeeperAdapterPort;

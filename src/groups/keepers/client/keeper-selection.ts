@@ -4,69 +4,18 @@
  * `keeper-sync.ts` has the algorithm.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import type { Post, Put } from '../server/wire.ts';
 import { mix32 } from '../../../base/random.ts';
 import type { FormerKeepers } from './former-keepers.ts';
 import type { Keeper } from '../../group.ts';
 import type * as KeeperCode from './keeper-chunk.ts';
+import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 import { MailboxKeyDistribution } from '../../keys/mailbox-key-distribution.ts';
-import type { GroupUpdate } from '../../core/group-update-types.ts';
-import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/upload-index.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
-import type { Keyring } from '../../keys/group-crypto.ts';
 import type { ChainCursor } from './remote-store-state.ts';
-import type { Replica, AntiEntropy } from '../../sync/anti-entropy.ts';
+import type { Replica } from '../../sync/anti-entropy.ts';
 import { MAX_ANNOUNCED } from './announced-keepers.ts';
-import type { AnnouncedKeepers } from './announced-keepers.ts';
-
-/** A request of `KeeperSync` about one encrypted store. */
-export type StoreRequest =
-  | { readonly type: 'follow'; readonly keeper: PeerId; readonly storeId: string; readonly isInside: boolean }
-  | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }
-  | { readonly type: 'ask'; readonly keeper: PeerId; readonly storeId: string; readonly chain: string }
-  | {
-      readonly type: 'read';
-      readonly keeper: PeerId;
-      readonly storeId: string;
-      readonly chain: string;
-      readonly after: number;
-    }
-  | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put };
-
-/** A request to a keeper. The shell sends it once the event is on disk. */
-export type KeeperRequest =
-  /** Gives connection management the addresses that members have announced for a keeper, so that it can dial it. */
-  | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
-  | StoreRequest
-  | { readonly type: 'drop'; readonly keeper: PeerId; readonly storeId: string }
-  | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
-  | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
-
-export interface GroupKeepersPort {
-  readonly our: PeerId;
-  readonly members: MembershipLog;
-  readonly ring: Keyring;
-  readonly saved: ReadonlyMap<string, unknown>;
-  /** Whether a take-back erases the content of a message. */
-  readonly isErasing: boolean;
-  readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
-  /** The replica names of the shared data that the app has open. */
-  readonly shared: ReadonlySet<string>;
-  /** The keepers that members have published in the group's map. */
-  readonly announced: AnnouncedKeepers;
-  now(): number;
-  /** The effects of the current event. */
-  outcome(): {
-    readonly keeperRequests: KeeperRequest[];
-    readonly saves: (readonly [key: string, value: unknown])[];
-    readonly updates: GroupUpdate[];
-    isErasure?: boolean;
-  };
-  /** Called when a keeper's delta has changed a replica. */
-  merged(): void;
-}
 
 /**
  * Why keepers are chosen anew. `neighbours`: the neighbours, or the replicas that they have open, have changed. `told`:

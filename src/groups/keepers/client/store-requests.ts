@@ -3,8 +3,7 @@
  * back as events of the core. I/O adapter.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import type { KeeperAdapterPort } from './keeper-adapter.ts';
-import type { StoreRequest } from './keeper-selection.ts';
+import type { KeeperAdapterPort, StoreRequest } from './keeper-ports.ts';
 import type { KeeperStoreClient } from './keeper-store-client.ts';
 
 export class StoreRequests {

@@ -5,7 +5,7 @@
 import { primitives } from '../../../base/crypto/index.ts';
 import * as earlierRules from '../../../groups/membership/legacy-rules-chunk.ts';
 import { GroupCore } from '../../../groups/core/group-core.ts';
-import type { KeeperRequest } from '../../../groups/keepers/client/keeper-selection.ts';
+import type { KeeperRequest } from '../../../groups/keepers/client/keeper-ports.ts';
 import * as keeperCode from '../../../groups/keepers/client/keeper-chunk.ts';
 import type { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
 import type { EventOutcome } from '../../../groups/core/event-outcome.ts';

@@ -1,0 +1,73 @@
+/** The requests that a group's core makes to keepers, and the ports of the code that makes and sends them. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { GroupUpdate } from '../../core/group-update-types.ts';
+import type { Keyring } from '../../keys/group-crypto.ts';
+import type { MembershipLog } from '../../membership/membership-log.ts';
+import type { AntiEntropy } from '../../sync/anti-entropy.ts';
+import type { Redacted, Redaction } from '../redaction/upload-index.ts';
+import type { MemberStores } from '../server/member-stores.ts';
+import type { Post, Put } from '../server/wire.ts';
+import type { AnnouncedKeepers } from './announced-keepers.ts';
+import type { KeeperLinks } from './keeper-links.ts';
+import type { KeeperSync } from './keeper-sync.ts';
+
+/** A request of `KeeperSync` about one encrypted store. */
+export type StoreRequest =
+  | { readonly type: 'follow'; readonly keeper: PeerId; readonly storeId: string; readonly isInside: boolean }
+  | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }
+  | { readonly type: 'ask'; readonly keeper: PeerId; readonly storeId: string; readonly chain: string }
+  | {
+      readonly type: 'read';
+      readonly keeper: PeerId;
+      readonly storeId: string;
+      readonly chain: string;
+      readonly after: number;
+    }
+  | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put };
+
+/** A request to a keeper. The shell sends it once the event is on disk. */
+export type KeeperRequest =
+  /** Gives connection management the addresses that members have announced for a keeper, so that it can dial it. */
+  | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
+  | StoreRequest
+  | { readonly type: 'drop'; readonly keeper: PeerId; readonly storeId: string }
+  | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
+  | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
+
+export interface GroupKeepersPort {
+  readonly our: PeerId;
+  readonly members: MembershipLog;
+  readonly ring: Keyring;
+  readonly saved: ReadonlyMap<string, unknown>;
+  /** Whether a take-back erases the content of a message. */
+  readonly isErasing: boolean;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
+  /** The replica names of the shared data that the app has open. */
+  readonly shared: ReadonlySet<string>;
+  /** The keepers that members have published in the group's map. */
+  readonly announced: AnnouncedKeepers;
+  now(): number;
+  /** The effects of the current event. */
+  outcome(): {
+    readonly keeperRequests: KeeperRequest[];
+    readonly saves: (readonly [key: string, value: unknown])[];
+    readonly updates: GroupUpdate[];
+    isErasure?: boolean;
+  };
+  /** Called when a keeper's delta has changed a replica. */
+  merged(): void;
+}
+
+export interface KeeperAdapterPort {
+  readonly our: PeerId;
+  readonly keepers: KeeperLinks;
+  readonly members: MemberStores;
+  isMember(peer: PeerId): boolean;
+  /** Runs an event of the core. */
+  runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
+  /** Called when a friend reports its addresses. */
+  introduced(keeper: PeerId, addresses: unknown): void;
+  /** Called when a keeper refused a mailbox item, or was gone before it got one. */
+  returned(keeper: PeerId): void;
+  redacted(job: Redaction, how: Redacted): void;
+}
