@@ -154,6 +154,7 @@ export class UpdateDispatcher<T> {
       case 'apps':
       case 'keepers':
       case 'map':
+      case 'voids':
         return undefined;
       case 'event':
         return group.warn(update.event);

@@ -47,14 +47,20 @@ export class FileIndex {
   readonly #copies = new Lists<string>();
 
   readonly #erasedFilesOf: (id: string) => unknown;
+  readonly #isVoid: (entry: Entry) => boolean;
 
   /**
    * Creates an empty index.
    * @param erasedFilesOf looks up the attachments, without file names, that were saved when an entry's content was
    *   erased
+   * @param isVoid whether a reader wrote the entry. Its files then matter only for deletion after a take-back
    */
-  constructor(erasedFilesOf: (id: string) => unknown = () => undefined) {
+  constructor(
+    erasedFilesOf: (id: string) => unknown = () => undefined,
+    isVoid: (entry: Entry) => boolean = () => false,
+  ) {
     this.#erasedFilesOf = erasedFilesOf;
+    this.#isVoid = isVoid;
   }
 
   /** Whether any message has a file. */
@@ -94,12 +100,14 @@ export class FileIndex {
     return entries.filter((entry) => this.#drop(entry)).length > 0;
   }
 
-  /** The uses of a file in messages that are not taken back, also in their earlier versions. */
+  /** The uses of a file in messages that are neither void nor taken back, also in their earlier versions. */
   usesOf(file: string): readonly FileUse[] {
     this.#read();
     return this.#byFile
       .at(file)
-      .filter((use) => this.#counts(use.entry, use.message) && !this.#isTakenBack(use.message));
+      .filter(
+        ({ entry, message }) => this.#counts(entry, message) && !this.#isVoid(entry) && !this.#isTakenBack(message),
+      );
   }
 
   /**
@@ -118,9 +126,11 @@ export class FileIndex {
     return [...this.#byMessage]
       .filter(([message]) => this.#authorOf(message) === person && !this.#isTakenBack(message))
       .flatMap(([message, uses]) => {
-        const edit = this.#changesOf(message).sort(inOrder).at(-1);
+        const edits = this.#changesOf(message).filter((entry) => !this.#isVoid(entry));
+        const edit = edits.sort(inOrder).at(-1);
         return uses.filter(({ entry }) => (edit === undefined ? changeIn(entry) === undefined : entry === edit));
       })
+      .filter(({ entry }) => !this.#isVoid(entry))
       .sort((a, b) => inOrder(a.entry, b.entry));
   }
 
@@ -162,7 +172,8 @@ export class FileIndex {
     );
     if (changes === undefined && attachments.length === 0) return false;
     const id = idOf(entry.author, entry.number);
-    if (this.#indexed.has(id)) return false;
+    // An entry is added a second time when it stops being void, which changes the uses of its files.
+    if (this.#indexed.has(id)) return true;
     const message = changes?.id ?? id;
     this.#indexed.set(id, message);
     if (changes !== undefined) this.#changes.add(message, entry);

@@ -56,7 +56,10 @@ interface Host {
 }
 
 export class MessageFiles extends LazyGroupFiles {
-  readonly #index = new FileIndex((id) => this.#group.shell?.savedValue(ERASED_FILES + id));
+  readonly #index = new FileIndex(
+    (id) => this.#group.shell?.savedValue(ERASED_FILES + id),
+    ({ author, number }) => this.#group.shell?.members.roles?.isVoid(author, number) === true,
+  );
   /**
    * Uploads this group's files to keepers, and fetches them from there. It is created when the core first reports its
    * keepers, by which time the keeper client's code has loaded.
@@ -187,7 +190,7 @@ export class MessageFiles extends LazyGroupFiles {
     if (!this.#updateIndex(update)) return;
     this.#takenBack.changed();
     this.#keeperFiles?.changed();
-    if (update.type === 'messages') {
+    if (update.type === 'messages' || update.type === 'voids') {
       this.erase();
       if (update.entries.some(({ takeBack }) => takeBack !== undefined)) this.#takenBack.forgetSettled();
       for (const entry of update.entries) this.#onEdit(entry, isNew);
@@ -266,10 +269,10 @@ export class MessageFiles extends LazyGroupFiles {
    * @returns whether messages may name other files than before
    */
   #updateIndex(update: GroupUpdate): boolean {
-    if (update.type === 'messages') return this.#index.add(update.entries);
+    if (update.type === 'messages' || update.type === 'voids') return this.#index.add(update.entries);
     if (update.type === 'dropped') return this.#index.drop(update.entries);
     if (update.type !== 'all' && update.type !== 'people') return false;
-    if (update.type === 'all') this.#index.restore(update.entries);
+    if (update.type === 'all') this.#index.restore(update.entries.concat(update.voids));
     this.#index.setPeople(update.people);
     return true;
   }

@@ -127,9 +127,11 @@ export class GroupCore {
   /** The first update for a group's handle: all entries, people and map values, and the progress of anti-entropy. */
   get snapshot(): GroupUpdate {
     const { log, kept, neighbours } = this.#parts;
+    const { entries } = kept;
     return {
       type: 'all',
-      entries: this.roles?.voids.visible(kept.entries) ?? kept.entries,
+      entries: this.roles?.voids.visible(entries) ?? entries,
+      voids: this.roles?.voids.hidden(entries) ?? [],
       people: peopleIn(this.members),
       map: this.map.values,
       hasMoved:

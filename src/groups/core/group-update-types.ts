@@ -33,6 +33,8 @@ export type GroupUpdate =
   | ({
       readonly type: 'all';
       readonly entries: readonly Entry[];
+      /** The stored entries that `entries` omits because they are void. */
+      readonly voids: readonly Entry[];
       readonly people: readonly KnownPerson[];
       /** The values of the group's shared map, by key. */
       readonly map: ReadonlyMap<string, unknown>;
@@ -43,6 +45,11 @@ export type GroupUpdate =
   | { readonly type: 'map'; readonly map: ReadonlyMap<string, unknown> }
   | { readonly type: 'messages'; readonly entries: readonly Entry[] }
   | { readonly type: 'dropped'; readonly entries: readonly Entry[] }
+  /**
+   * Messages or edits that arrived void, or have become void. The app must not see them, but a take-back has to find
+   * their files.
+   */
+  | { readonly type: 'voids'; readonly entries: readonly Entry[] }
   /**
    * A change in the log entries of apps that run in the group: some were added or stopped counting, or this device has
    * come to have, or to lack, all that it knows of. The updates about messages (`all`, `messages` and `dropped`) never

@@ -1,7 +1,7 @@
 /**
- * Filters void entries, which readers wrote, out of a group's updates, and so out of its history, unread messages,
- * files and apps. When a restriction arrives late, or stops counting, it revokes or delivers the stored entries
- * concerned.
+ * Filters void entries, which readers wrote, out of a group's updates, and so out of its history, unread messages
+ * and apps. When a restriction arrives late, or stops counting, it revokes or delivers the stored entries concerned.
+ * Void messages are reported separately, so that a take-back can delete their files.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
@@ -24,6 +24,11 @@ export class VoidEntryFilter {
   visible(entries: readonly Entry[]): readonly Entry[] {
     const voids = voidRangesOf(this.#members);
     return voids.ranges.size === 0 ? entries : entries.filter((entry) => !voids.hides(entry));
+  }
+
+  hidden(entries: readonly Entry[]): readonly Entry[] {
+    const voids = voidRangesOf(this.#members);
+    return voids.ranges.size === 0 ? [] : entries.filter((entry) => voids.hides(entry));
   }
 
   /**
@@ -49,8 +54,7 @@ export class VoidEntryFilter {
     if (news.type === 'apps')
       return { ...news, added: this.visible(news.added), revoked: news.revoked.filter((one) => !before.hides(one)) };
     if (news.type !== 'messages') return news;
-    const entries = this.visible(news.entries);
-    return entries.length === 0 ? [] : { ...news, entries };
+    return [...updateOf('messages', this.visible(news.entries)), ...updateOf('voids', this.hidden(news.entries))];
   }
 
   /** The stored entries that are hidden now and were not before, or the reverse. */
@@ -80,11 +84,18 @@ function entriesAddedBy(news: GroupUpdate): readonly Entry[] {
   return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
 }
 
+function updateOf(type: 'messages' | 'dropped' | 'voids', entries: readonly Entry[]): readonly GroupUpdate[] {
+  return entries.length === 0 ? [] : [{ type, entries }];
+}
+
 function newsOf(added: readonly Entry[], revoked: readonly Entry[]): readonly GroupUpdate[] {
   const isChat = (entry: Entry): boolean => !isOfApp(entry) && entry.isUnreadable !== true;
-  const news: GroupUpdate[] = [];
-  if (revoked.some(isChat)) news.push({ type: 'dropped', entries: revoked.filter(isChat) });
-  if (added.some(isChat)) news.push({ type: 'messages', entries: added.filter(isChat) });
+  const voids = revoked.filter(isChat);
+  const news = [
+    ...updateOf('dropped', voids),
+    ...updateOf('voids', voids),
+    ...updateOf('messages', added.filter(isChat)),
+  ];
   if (added.some(isOfApp) || revoked.some(isOfApp))
     news.push({ type: 'apps', added: added.filter(isOfApp), revoked: revoked.filter(isOfApp) });
   return news;

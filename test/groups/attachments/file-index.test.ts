@@ -32,6 +32,17 @@ test.each([
   for (const index of [indexOf(sent, last), indexOf(last, sent)]) expect(index.lostUsesOf(FILE)).toHaveLength(lost);
 });
 
+test('a void message or edit neither keeps a file nor counts as sent, and a take-back finds its file', () => {
+  const voids = [change(LAPTOP, 2, sent, photo('2')), entry(LAPTOP, 3, { data: photo('3') })];
+  const index = new FileIndex(undefined, (one) => voids.includes(one));
+  index.restore([sent, ...voids]);
+  const files = ['1', '2', '3'].map((digit) => photo(digit).file);
+  expect(files.map((file) => index.usesOf(file).length)).toEqual([1, 0, 0]);
+  expect(index.sentBy(LAPTOP).map(({ attachment }) => attachment.name)).toEqual(['1']);
+  index.add([change(LAPTOP, 4, sent), change(LAPTOP, 5, voids[1]!)]);
+  expect([...index.takenBack.values()].flat()).toEqual(files);
+});
+
 test('an edit by somebody else does not keep a file that was taken back', () => {
   const other = entry(LAPTOP, 2, { data: 'text' });
   const index = indexOf(sent, other, change(BOB, 3, other, photo('1')), change(LAPTOP, 3, sent));

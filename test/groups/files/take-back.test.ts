@@ -25,9 +25,9 @@ class Devices {
   readonly #network = new today.MemoryNetwork();
   readonly #root = mkdtempSync(join(root, 'devices-'));
 
-  async start(name: string, { createNode }: typeof today = today): Promise<HearsayNode> {
+  async start(name: string, { createNode }: typeof today = today, more: today.NodeOptions = {}): Promise<HearsayNode> {
     const transports = [this.#network.transport(name)];
-    nodes.push(await createNode({ dir: this.dirOf(name), name, transports, listen: `memory://${name}` }));
+    nodes.push(await createNode({ dir: this.dirOf(name), name, transports, listen: `memory://${name}`, ...more }));
     return nodes.at(-1)!;
   }
 
@@ -94,6 +94,54 @@ test('the files of all versions of a message go on every member, and one that an
   await Promise.all([ann.close(), bob.close()]);
   for (const name of ['ann', 'bob']) expect(devices.has(name, first, edited, quoted)).toEqual([false, false, false]);
 });
+
+test.each([
+  { kind: 'message', groupProtocol: 3 },
+  { kind: 'edit', groupProtocol: 3 },
+  { kind: 'message', groupProtocol: 2 },
+] as const)(
+  'the file of a void $kind of protocol v$groupProtocol goes with a take-back, at its author and at a member who restarted',
+  async ({ kind, groupProtocol }) => {
+    const devices = new Devices();
+    const open = async (name: string): Promise<[HearsayNode, Trip]> => {
+      const node = await devices.start(name, today, { groupProtocol, storeForFriends: false });
+      return [node, await node.group('trip')];
+    };
+    let [ann, hers] = await open('ann');
+    let [bob, cat] = [await devices.start('bob'), await devices.start('cat')];
+    let his: Trip = await bob.accept(await hers.invite());
+    let cats: Trip = await cat.accept(await his.invite());
+    let id = await share(his, hers);
+    await ann.close();
+    const file = await his.attach(photo(1));
+    if (kind === 'edit') await his.edit(id, [file]);
+    else id = await share(his, cats, file);
+    const isShown = (messages: Trip['history']): boolean => messages.some(({ data }) => data.length > 0);
+    await next(cats.history$, isShown);
+    await cats.file(file).blob();
+    await Promise.all([bob.close(), cat.close()]);
+
+    [ann, hers] = await open('ann');
+    await hers.upgrade();
+    await hers.setRole(bob.id, 'reader');
+    [bob, his] = await open('bob');
+    [cat, cats] = await open('cat');
+    for (const group of [his, cats]) {
+      await next(group.people$, (people) => people.some(({ role }) => role === 'reader'));
+      await next(group.history$, (messages) => !isShown(messages));
+    }
+    await cat.close();
+    await his.takeBack(id);
+    expect(devices.has('bob', file)).toEqual([false]);
+    await hers.send([]);
+    [cat, cats] = await open('cat');
+    await next(cats.history$, (messages) => messages.some(({ from }) => from.id === ann.id));
+    await expect(cats.file(file).blob()).rejects.toMatchObject(GONE);
+    await cat.close();
+    expect(devices.has('cat', file)).toEqual([false]);
+  },
+  60_000,
+);
 
 test('a call that waits for the file ends when its message is taken back', async () => {
   const { hers, his } = await new Devices().pair();

@@ -188,7 +188,7 @@ test("void calls do not use up the quota of a group's apps", async () => {
   expect([hers.items, hers.events]).toEqual([['counts', 'counts too'], []]);
 });
 
-test('files learn of no void message or call, neither live nor at a start', async () => {
+test('files take no void message or call for a valid one, neither live nor at a start', async () => {
   const world = new Timed();
   const [ann, bob] = await withReader(world);
   const list = await listAt(world, bob);
@@ -199,7 +199,7 @@ test('files learn of no void message or call, neither live nor at a start', asyn
   await ann.stop();
   await startAll(world, ann);
   const numbers = hear.mock.calls.flatMap(([news]) =>
-    'entries' in news ? news.entries.map(({ number }) => number) : [],
+    'entries' in news && news.type !== 'voids' ? news.entries.map(({ number }) => number) : [],
   );
   expect(numbers).toEqual([1, 2]);
 });

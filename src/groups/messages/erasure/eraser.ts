@@ -235,8 +235,7 @@ export class Eraser {
     // The hashes and encryption keys of the attachments are saved, because `file-garbage-collector.ts` needs them to
     // delete the files, here and at keepers, after this commit.
     const files = attachmentsIn(entry.data).map(({ file, key }) => ({ file, key, name: '', type: '' }));
-    const isVoid = this.#port.members.roles?.isVoid(entry.author, entry.number) === true;
-    if (files.length > 0 && !isVoid) this.#port.save(filesKey(entry), files);
+    if (files.length > 0) this.#port.save(filesKey(entry), files);
     this.#port.replace(entry, rest);
     this.stored(rest);
     this.#port.erased(entry.author, entry.number);
