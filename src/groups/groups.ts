@@ -17,6 +17,7 @@ import type { DirectoryHost } from './invites/group-registry.ts';
 import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group.ts';
+import { isExpelledSince } from './invites/known-expulsions.ts';
 import { InviterClient } from './invites/inviter-client.ts';
 import type { InviterPort } from './invites/inviter-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
@@ -263,8 +264,11 @@ export class Groups {
   async #admit(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<GroupWelcome> {
     const handle = await this.running.openForFriends(name);
     const { isOwn = false, by, again = [] } = invite;
-    const before = by.filter((one) => one !== device || again.includes(one));
-    await handle.command((core) => core.letIn(device, isOwn, called, before));
+    await handle.command((core) => {
+      // A device that was removed after the invite was made counts as an earlier user, whose removal ends the invite.
+      const isEarlierUser = again.includes(device) || isExpelledSince(invite, core.members, device);
+      core.letIn(device, isOwn, called, isEarlierUser ? by : by.filter((one) => one !== device));
+    });
     const group = this.directory.groups.get(name)!;
     return { name, ...credentialsOf(group), person: isOwn ? (group.person ?? this.#port.our) : device };
   }

@@ -29,6 +29,11 @@ export interface SavedInvite {
   readonly by: readonly PeerId[];
   /** The peers that have redeemed the invite more than once. */
   readonly again?: readonly PeerId[] | undefined;
+  /**
+   * Prefixes of the ids of the group's grants that removals had ended when the invite was made. The invite readmits no
+   * device that was removed later. Absent in invites of earlier releases and of group protocol v1.
+   */
+  readonly expelled?: readonly string[] | undefined;
 }
 
 /** Selects the invites that match all given fields. */

@@ -92,16 +92,19 @@ export class Invites {
 
   /** Creates and saves an invite, as `node.pals.invite` describes. @returns its link */
   async make(
-    options: InviteOptions & Pick<SavedInvite, 'group' | 'isOwn'> & { readonly for?: InvitePurpose | undefined },
+    options: InviteOptions &
+      Pick<SavedInvite, 'group' | 'isOwn' | 'expelled'> & { readonly for?: InvitePurpose | undefined },
   ): Promise<string> {
-    const { ttlMs = INVITE_LIFE_MS, people = 1, group, isOwn = false } = options;
+    const { ttlMs = INVITE_LIFE_MS, people = 1, group, isOwn = false, expelled } = options;
     expectCount('ttlMs', ttlMs, MAX_INVITE_LIFE_MS);
     expectCount('people', people, isOwn ? 1 : MAX_PEOPLE);
     const token = primitives().randomBytes(TOKEN_BYTES);
     const expiresMs = this.port.now() + ttlMs;
     const link = await this.write({ token, expiresMs, for: options.for });
     const guest = options.for === 'guest' && { isGuest: true };
-    await this.add({ [tokenHash(token)]: { expiresMs, people, by: [], group, isOwn, ...guest } });
+    await this.add({
+      [tokenHash(token)]: { expiresMs, people, by: [], group, isOwn, ...guest, ...(expelled && { expelled }) },
+    });
     return link;
   }
 

@@ -12,6 +12,7 @@ import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group.ts';
 import type { HandlePort } from './handle-port.ts';
+import { expelledIn } from '../invites/known-expulsions.ts';
 import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
@@ -53,7 +54,13 @@ export class MembershipCalls {
     const purpose = befriend ? group.protocol.invitePurpose : 'guest';
     const link = await (anyMember
       ? this.#port.linkForAnyMember!({ people, device, befriend })
-      : this.#port.invites.make({ group: group.name, isOwn: device, people, for: purpose }));
+      : this.#port.invites.make({
+          group: group.name,
+          isOwn: device,
+          people,
+          for: purpose,
+          expelled: expelledIn(group.shell!.members),
+        }));
     if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
     return link;
   }

@@ -6,7 +6,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Grant } from './grants.ts';
-import type { Member, OwnProfile } from './membership-log.ts';
+import type { Expulsion, Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './base-roster.ts';
 import type { Statement } from './statement-types.ts';
 
@@ -83,6 +83,10 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
 
   isRemoved(device: PeerId): boolean {
     return this.roster.isRemoved(device);
+  }
+
+  get expulsions(): readonly Expulsion[] {
+    return this.roster.expulsions;
   }
 
   sealedBoxKey(device: PeerId): Uint8Array | undefined {

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Grant } from './grants.ts';
 import { KeyAccess, lineOf } from '../keys/key-access.ts';
 import type { KeyRules } from '../keys/key-access.ts';
-import type { Member } from './membership-log.ts';
+import type { Expulsion, Member } from './membership-log.ts';
 import { lastOf, personAt } from './membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from './membership-state.ts';
 import { byAge } from './statement-types.ts';
@@ -117,6 +117,15 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
     if (this.isIn(device) || grants.some(({ ends }) => ends.some(isLastWord))) return false;
     return grants.some(({ ends }) => !ends.some(({ by }) => by === device));
+  }
+
+  get expulsions(): readonly Expulsion[] {
+    const personOf = (device: PeerId): PeerId | undefined => this.members.get(device)?.person;
+    return this.state.grants.flatMap(({ add: grant, device, isKey, ends }) =>
+      isKey || ends.some(({ by }) => personOf(by) === personOf(device))
+        ? []
+        : ends.map(({ by, statement: { count } }) => ({ grant, device, by, count })),
+    );
   }
 
   /** The name in the person's newest profile, or else in the `add` of their first device. */

@@ -45,6 +45,17 @@ export interface Member {
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
+/** The end of a grant by another person's removal. A grant that its own person has ended has none. */
+export interface Expulsion {
+  /** The id of the grant. */
+  readonly grant: string;
+  readonly device: PeerId;
+  /** The device that signed the removal. */
+  readonly by: PeerId;
+  /** The removal's Lamport timestamp. It is comparable only with those of statements by the same person. */
+  readonly count: number;
+}
+
 export type MemberRole = 'owner' | 'admin' | 'member' | 'reader';
 
 /** A succession that proposes a new owner, and that this device has not accepted. */
@@ -130,6 +141,8 @@ export interface MembershipLog {
   hasProfile(device: PeerId): boolean;
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean;
+  /** The removals of devices by other people, also of devices that are back. `undefined` in group protocol v1. */
+  readonly expulsions?: readonly Expulsion[];
   /** Whether the device is only the spare key of a backup. */
   isSpare(device: PeerId): boolean;
   nameOf(person: PeerId): string;

@@ -135,6 +135,64 @@ test('whoever a third person removed does not come back by the same link either,
   expect(await has(3)).toContain('Mal');
 });
 
+test.each([
+  { anyMember: false, maker: 'the remover' },
+  { anyMember: false, maker: 'another member' },
+  { anyMember: true, maker: 'the remover' },
+])(
+  'a removed person returns by no link that $maker made before the removal (anyMember: $anyMember)',
+  async ({ anyMember, maker }) => {
+    const [[, ann], [, bob], [mal, atMal]] = await friends.group('Ann', 'Bob', 'Mal');
+    const inviter = maker === 'the remover' ? ann : bob;
+    const has = (count: number) => Promise.all([ann, bob].map((one) => people(one, ({ length }) => length === count)));
+    await has(3);
+    const before = await inviter.invite({ people: 5, anyMember });
+    await ann.remove(mal.id);
+    await Promise.all([has(2), people(atMal, (all) => !all.some(({ me }) => me))]);
+    await expect(mal.accept(before)).rejects.toMatchObject(used);
+    const [after, unused] = [await inviter.invite({ anyMember }), await inviter.invite({ anyMember })];
+    await mal.accept(after);
+    await has(3);
+    await ann.remove(mal.id);
+    await has(2);
+    await expect(mal.accept(unused)).rejects.toMatchObject(used);
+    expect(ann.people).toHaveLength(2);
+  },
+);
+
+test.each([false, true])(
+  'a device whose person left everywhere returns by an earlier link (anyMember: %s)',
+  async (anyMember) => {
+    const [[, ann], [, bob]] = await friends.group('Ann', 'Bob');
+    const phone = await friends.node('Phone');
+    const atPhone = await phone.accept<string>(await bob.invite({ device: true }));
+    await people(ann, (all) => all.some(({ devices }) => devices.length === 2));
+    const link = await ann.invite({ anyMember });
+    await bob.leave({ everywhere: true });
+    await Promise.all([people(ann, ({ length }) => length === 1), people(atPhone, (all) => !all.some(({ me }) => me))]);
+    await phone.accept(link);
+    await people(ann, ({ length }) => length === 2);
+  },
+);
+
+test('after leaving everywhere, only the device that wrote a message can return and take it back', async () => {
+  const [[, ann], [laptop, bob]] = await friends.group('Ann', 'Bob');
+  const phone = await friends.node('Phone');
+  const before = await phone.accept<string>(await bob.invite({ device: true }));
+  await bob.send('oops');
+  const { id } = bob.history[0]!;
+  await history(ann, ({ length }) => length === 1);
+  await bob.leave({ everywhere: true });
+  await Promise.all([people(ann, ({ length }) => length === 1), people(before, (all) => !all.some(({ me }) => me))]);
+  const atPhone = await phone.accept<string>(await ann.invite());
+  await people(atPhone, (all) => all.some(({ me }) => me));
+  await expect(atPhone.takeBack(id)).rejects.toMatchObject({ field: 'id' });
+  const atLaptop = await laptop.accept<string>(await ann.invite());
+  await history(atLaptop, ({ length }) => length === 1);
+  await atLaptop.takeBack(id);
+  await history(ann, ({ length }) => length === 0);
+});
+
 test('whoever left by themselves can come back by the same link', async () => {
   const [[, ann]] = await friends.group('Ann');
   const link = await ann.invite();

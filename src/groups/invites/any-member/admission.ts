@@ -87,7 +87,7 @@ export class Admission {
       const isUser = keys.some(({ users }) => users.includes(from));
       return fact([], 'link', { name, id, welcome, isUser } satisfies Admitted);
     }
-    const offer = offerOf(members, link, Number(maxUses), this.#port.node.clock.now());
+    const offer = offerOf(members, link, from, Number(maxUses), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
     return fact([], 'link', { name, id, context: contextFor(saved, offer[0]!), grants } satisfies Offer);
@@ -127,7 +127,7 @@ export class Admission {
   ): void {
     const { members, nowMs } = core;
     const { name, signatures } = request;
-    const offer = offerOf(members, link, 1, nowMs);
+    const offer = offerOf(members, link, device, 1, nowMs);
     const key = typeof offer === 'string' ? undefined : offer.find((one) => one.key === request.key);
     if (key === undefined || members.mayRead(device) || !members.mayRead(this.#port.node.our)) return;
     if (!isPersonName(name) || !Array.isArray(signatures)) return;

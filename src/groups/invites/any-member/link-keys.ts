@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Grant } from '../../membership/grants.ts';
-import type { MembershipLog } from '../../membership/membership-log.ts';
+import type { Expulsion, MembershipLog } from '../../membership/membership-log.ts';
 import { keyGrantIn } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
@@ -85,17 +85,29 @@ function hasRemovedUser(members: MembershipLog, link: string): boolean {
 }
 
 /**
+ * Whether the link's inviter, on any of their devices, removed this device after making the link. A removal by another
+ * person cannot be ordered against the link, since each person's statements have Lamport timestamps of their own.
+ */
+function isRemovedByInviter(members: MembershipLog, { inviter, count }: LinkKey, device: PeerId): boolean {
+  const personOf = (one: PeerId): PeerId | undefined => members.members.get(one)?.person;
+  const isLater = (one: Expulsion): boolean => personOf(one.by) === personOf(inviter) && one.count > count;
+  return members.isRemoved(device) && (members.expulsions ?? []).some((one) => one.device === device && isLater(one));
+}
+
+/**
  * The link keys by which this member would admit a newcomer now, or the reason why there are none.
  * @param places how many keys the link has. This member may not have received all their grants
  */
 export function offerOf(
   members: MembershipLog,
   link: string,
+  newcomer: PeerId,
   maxUses: number,
   nowMs: number,
 ): readonly LinkKey[] | LinkRefusal {
   const [keys, free] = [keysOf(members, link), freeKeys(members, link)];
   const live = free.filter(({ expiresMs }) => expiresMs > nowMs);
+  if (live.some((key) => isRemovedByInviter(members, key, newcomer))) return 'invite-used';
   if (live.length > 0) return live;
   if (free.length > 0) return 'invite-expired';
   if (hasRemovedUser(members, link)) return 'invite-used';

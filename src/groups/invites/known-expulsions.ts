@@ -1,0 +1,24 @@
+/**
+ * Tells whether a device was removed before or after an ordinary invite was made, without a clock: the saved invite
+ * lists the removals that its maker knew of. Only a later invite may readmit the device. Sans-I/O.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import type { SavedInvite } from '../../pals/invite-table.ts';
+import type { Expulsion, MembershipLog } from '../membership/membership-log.ts';
+
+/** How many hex digits of a grant's id an invite saves (our choice: a group has at most some thousand grants). */
+const ID_DIGITS = 8;
+
+/** The value of {@link SavedInvite.expelled} for an invite that is made now. */
+export function expelledIn({ expulsions }: MembershipLog): readonly string[] | undefined {
+  return expulsions?.map(shortIdOf);
+}
+
+/** Whether another person has removed the device, and the invite's maker did not know that when making the invite. */
+export function isExpelledSince({ expelled }: SavedInvite, { expulsions }: MembershipLog, device: PeerId): boolean {
+  return expulsions?.some((one) => one.device === device && expelled?.includes(shortIdOf(one)) === false) === true;
+}
+
+function shortIdOf({ grant }: Expulsion): string {
+  return grant.slice(0, ID_DIGITS);
+}
