@@ -43,7 +43,7 @@ export default tseslint.config(
     rules: {
       'no-restricted-properties': [
         'error',
-        { object: 'Math', property: 'random', message: 'Dice come from src/base/random.ts.' },
+        { object: 'Math', property: 'random', message: 'Take a seeded Random as an argument.' },
       ],
     },
   },

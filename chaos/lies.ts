@@ -1,5 +1,5 @@
 /**
- * Ann and Bob share two groups, and visit a keeper one after the other. It lies by dice. In the end they meet: each
+ * Ann and Bob share two groups, and visit a keeper one after the other. It lies at random. In the end they meet: each
  * must have every message that the other has, once, and nothing that nobody wrote.
  */
 import { filter, firstValueFrom, merge, timeout } from 'rxjs';

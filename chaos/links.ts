@@ -1,7 +1,7 @@
 /**
  * Runs four pals in one process, and breaks their links at random while all publish. With `carried` none of them can be
  * dialled, and a fifth node carries all their links, until they move to direct connections. Cutting one takes its link
- * back to the carrier. Nodes can also lose power, and with it everything that their store has not synced.
+ * back to the relay. Nodes can also lose power, and with it everything that their store has not synced.
  */
 import type { App } from '../src/node/app.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
@@ -29,7 +29,7 @@ const STALL_MS = 600;
 const MOVING = { ...LIMITS, directAfterMs: 5, redialFirstMs: 5, redialMaxMs: 50 };
 /** Publications and pauses between two faults, so that links have time to move. */
 const ROUNDS_TO_MOVE = 25;
-const CARRIER = 'carrier';
+const RELAY = 'carrier';
 
 /** With `half-open` a link is silent for longer than a heartbeat, with `stall` for less. */
 export type Fault = 'reset' | 'half-open' | 'stall' | 'power';
@@ -65,13 +65,13 @@ export async function runLinks(options: LinksOptions): Promise<Verdict> {
   let moves = 0;
   const how: How = { durability, carried, moved: () => (moves += 1 / 2) };
   const network = new MemoryNetwork();
-  const carrier = carried
+  const relay = carried
     ? await startNode(
         {
           identity: createIdentity(),
           store: makeLevel(),
-          listen: `memory://${CARRIER}`,
-          transports: [network.transport(CARRIER)],
+          listen: `memory://${RELAY}`,
+          transports: [network.transport(RELAY)],
         },
         LIMITS,
       )
@@ -81,7 +81,7 @@ export async function runLinks(options: LinksOptions): Promise<Verdict> {
     const [identity, level] = [createIdentity(), await SyncedLevel.open(makeLevel)];
     members.push({ index, identity, level, ...(await start(network, index, identity, level, how)) });
   }
-  if (carrier !== undefined) for (const { node } of members) await node.pals.redeem(await carrier.pals.invite());
+  if (relay !== undefined) for (const { node } of members) await node.pals.redeem(await relay.pals.invite());
   const one = (): Member => members[random.below(NODES)]!;
   for (const [i, { node }] of members.entries())
     for (const other of members.slice(i + 1)) await other.node.pals.redeem(await node.pals.invite());
@@ -105,7 +105,7 @@ export async function runLinks(options: LinksOptions): Promise<Verdict> {
     APPS.map((_app, i) => members.map(({ apps }) => apps[i]?.peek('/') as NodeState)),
   );
   for (const { node } of members) await node.close();
-  await carrier?.close();
+  await relay?.close();
   return { ...verdictOf(options, groups, beganMs), ...(carried && { moves }) };
 }
 
@@ -120,7 +120,7 @@ async function injectFault(
   switch (fault) {
     case 'reset':
       network.cut(nameOf(a.index), nameOf(b.index));
-      return how.carried ? network.cut(nameOf(a.index), CARRIER) : undefined;
+      return how.carried ? network.cut(nameOf(a.index), RELAY) : undefined;
     case 'half-open':
       return stall(network, a.index, STALL_MS);
     case 'stall':
@@ -164,7 +164,7 @@ function stall(network: MemoryNetwork, index: number, ms: number): void {
 async function losePower(network: MemoryNetwork, member: Member, how: How): Promise<void> {
   const synced = await member.level.losePower();
   for (let other = 0; other < NODES; other += 1) network.cut(nameOf(member.index), nameOf(other));
-  network.cut(nameOf(member.index), CARRIER);
+  network.cut(nameOf(member.index), RELAY);
   await member.node.close();
   member.level = synced;
   Object.assign(member, await start(network, member.index, member.identity, synced, how));

@@ -1,4 +1,4 @@
-/** The agent of a friend who says that it keeps, and does what the dice say. */
+/** The agent of a friend who claims to be a keeper, and misbehaves at random. */
 import { fact, refuse } from '../src/base/agent.ts';
 import type { Agent, Effect, FactEffect } from '../src/base/agent.ts';
 import { keeperAgent } from '../src/groups/keepers/server/keeper-agent.ts';

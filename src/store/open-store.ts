@@ -32,7 +32,7 @@ export interface StoreOptions {
 /**
  * Opens the store, or creates it, and loads its in-memory state. A corrupt database in a directory is repaired or set
  * aside. A corrupt database that the caller passed is refused.
- * @param place a directory for this node alone, or a database that the caller closes
+ * @param location a directory for this node alone, or a database that the caller closes
  * @param now wall clock, ms since 1970
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_NEWER_SCHEMA`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`,
  *   `HEARSAY_BAD_CONFIG`

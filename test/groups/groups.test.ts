@@ -181,7 +181,7 @@ describe('what only matters now', () => {
   test('a member that comes back sees at once what its neighbours show', async () => {
     const friends = new Friends();
     const [[annNode, trip]] = await friends.group('Ann');
-    // Time stands still, so nobody gives a later sign of life.
+    // Time stands still, so nobody gives a later heartbeat.
     const clock = new ManualClock(Date.now());
     const bob = await (await friends.node('Bob', { clock })).accept<string>(await trip.invite());
     await bob.show('busy');

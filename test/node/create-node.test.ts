@@ -217,7 +217,7 @@ describe('listening', () => {
     const bob = await start();
     expect(await bob.pals.redeem(await first.pals.invite())).toBe(first.id);
     await first.close();
-    // Bob may have given it a door by then.
+    // Bob may have given it a relay reservation by then.
     expect((await start({ dir })).addresses).toEqual(expect.arrayContaining([...addresses]));
   });
 

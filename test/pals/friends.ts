@@ -11,7 +11,7 @@ export const DAN = 'd'.repeat(64) as PeerId;
 export const EVE = 'e'.repeat(64) as PeerId;
 
 /** The incarnation with that number. */
-export const incarnationNumbered = (n: number): string => n.toString(16).padStart(32, '0');
+export const incarnationOf = (n: number): string => n.toString(16).padStart(32, '0');
 
 /** Ms since 1970. */
 export const NOW = 1_800_000_000_000;
@@ -26,7 +26,7 @@ export function ann(
   saved: Iterable<readonly [PeerId, PalRecord]> = [],
   { maxPals = 100, maxLinks = 8 } = {},
 ): PalsCore {
-  return new PalsCore({ self: ANN, incarnation: incarnationNumbered(1), random: steady, maxPals, maxLinks }, saved);
+  return new PalsCore({ self: ANN, incarnation: incarnationOf(1), random: steady, maxPals, maxLinks }, saved);
 }
 
 export const STRANGER: PalRecord = { lists: null, receipt: null, mine: null, theirs: null, incarnation: null };
@@ -42,13 +42,13 @@ export const target = (seq: number, lists: readonly string[] = []): PalRecord =>
 export const leeche = (seq: number): PalRecord => ({
   ...STRANGER,
   theirs: { kind: 'hey', seq },
-  incarnation: incarnationNumbered(2),
+  incarnation: incarnationOf(2),
 });
 
 export const sent = (to: PeerId, kind: 'hey' | 'bye', seq: number): PalsEffect => ({
   type: 'SendGesture',
   to,
-  gesture: { kind, seq, incarnation: incarnationNumbered(1) },
+  gesture: { kind, seq, incarnation: incarnationOf(1) },
 });
 export const timer = (peer: PeerId, delayMs = 2_000): PalsEffect => ({ type: 'SetTimer', peer, delayMs });
 export const emitted = (type: 'meet' | 'part' | 'near' | 'away', peer: PeerId): PalsEffect => ({

@@ -5,14 +5,13 @@ import type { Bowl, Effect } from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
-import { ANN, BOB, CAT, DAN, kept, leeche, incarnationNumbered, NOW, steady, target } from './friends.ts';
+import { ANN, BOB, CAT, DAN, kept, leeche, incarnationOf, NOW, steady, target } from './friends.ts';
 import { bowl as anyBowl } from './tiny-host.ts';
 
-const make = (): PalsAgent =>
-  new PalsAgent({ incarnation: incarnationNumbered(1), random: steady, limits: nodeLimits() });
+const make = (): PalsAgent => new PalsAgent({ incarnation: incarnationOf(1), random: steady, limits: nodeLimits() });
 const bowl = (src: PeerId, saved: ReadonlyMap<string, unknown> = new Map(), run: object = saved): Bowl =>
   anyBowl(ANN, src, { saved, run });
-const gesture = (kind: 'hey' | 'bye', seq: number): unknown => ({ kind, seq, incarnation: incarnationNumbered(2) });
+const gesture = (kind: 'hey' | 'bye', seq: number): unknown => ({ kind, seq, incarnation: incarnationOf(2) });
 const saved = new Map<string, unknown>([
   [`/pal/${DAN}`, { ...target(1, ['work']), theirs: { kind: 'hey', seq: 1 } }],
   [`/pal/${BOB}`, target(1, ['a/b', 'work'])],
@@ -88,7 +87,7 @@ describe('the pals agent', () => {
       poke(`/gesture/${NOW}`, BOB, 'pals', 'pals-gesture', {
         kind: 'hey',
         seq: NOW,
-        incarnation: incarnationNumbered(1),
+        incarnation: incarnationOf(1),
       }),
       wait(`/retry/${BOB}`, 2_000),
       fileOf(BOB, { lists: ['chess'], mine: { kind: 'hey', seq: NOW, acked: false } }),
@@ -109,7 +108,7 @@ describe('the pals agent', () => {
       new Map([[`/pal/${BOB}`, { ...target(NOW), receipt: null, mine: { kind: 'hey', seq: NOW, acked: false } }]]),
     );
     expect(agent.onWake(`/retry/${BOB}`, context)).toContainEqual(wait(`/retry/${BOB}`, 2_000));
-    const hello = { incarnation: incarnationNumbered(1), mine: { kind: 'hey', seq: NOW }, held: null };
+    const hello = { incarnation: incarnationOf(1), mine: { kind: 'hey', seq: NOW }, held: null };
     expect(agent.onAgent('/links', { type: 'fact', mark: 'link', data: { type: 'up', peer: BOB } }, context)).toEqual([
       poke('/hello', BOB, 'pals', 'pals-hello', hello),
     ]);
@@ -157,18 +156,18 @@ describe('pokes of peers', () => {
     [
       'a gesture with an unsafe integer as its seq',
       'pals-gesture',
-      { kind: 'hey', seq: 2n ** 60n, incarnation: incarnationNumbered(2) },
+      { kind: 'hey', seq: 2n ** 60n, incarnation: incarnationOf(2) },
     ],
-    ['a gesture of unknown kind', 'pals-gesture', { kind: 'wave', seq: 1, incarnation: incarnationNumbered(2) }],
+    ['a gesture of unknown kind', 'pals-gesture', { kind: 'wave', seq: 1, incarnation: incarnationOf(2) }],
     ['a gesture without incarnation', 'pals-gesture', { kind: 'hey', seq: 1 }],
     ['null in place of a gesture', 'pals-gesture', null],
     ['a hello with an invalid incarnation', 'pals-hello', { incarnation: 'x', mine: null, held: null }],
     [
       'a hello with an incomplete gesture',
       'pals-hello',
-      { incarnation: incarnationNumbered(2), mine: { kind: 'hey' }, held: null },
+      { incarnation: incarnationOf(2), mine: { kind: 'hey' }, held: null },
     ],
-    ['a hello with NaN for a seq', 'pals-hello', { incarnation: incarnationNumbered(2), mine: null, held: Number.NaN }],
+    ['a hello with NaN for a seq', 'pals-hello', { incarnation: incarnationOf(2), mine: null, held: Number.NaN }],
     ['a token of 15 bytes', 'pals-redeem', { token: new Uint8Array(15) }],
     ['a token of text', 'pals-redeem', { token: 'x'.repeat(16) }],
   ])('%s is refused', (_name, mark, data) =>
@@ -208,7 +207,7 @@ describe('pokes of peers', () => {
       fc.record({
         kind: fc.constantFrom('hey', 'bye'),
         seq: fc.maxSafeNat(),
-        incarnation: fc.constantFrom(incarnationNumbered(2), incarnationNumbered(3)),
+        incarnation: fc.constantFrom(incarnationOf(2), incarnationOf(3)),
       }),
       fc.record({ token: fc.uint8Array({ minLength: 16, maxLength: 16 }) }),
     );

@@ -15,7 +15,7 @@ import { PalsHandle } from '../../src/pals/pals-handle.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { identityFromSeed } from '../../src/transport/identity.ts';
 import type { Identity } from '../../src/transport/identity.ts';
-import { incarnationNumbered, NOW } from './friends.ts';
+import { incarnationOf, NOW } from './friends.ts';
 
 /** The context for one call of a handler. */
 export function bowl(our: PeerId, src: PeerId, given: Partial<Bowl> = {}): Bowl {
@@ -50,7 +50,7 @@ export class World {
     const node = new TinyNode(
       this,
       identityFromSeed(new Uint8Array(32).fill(seed)),
-      incarnationNumbered(seed),
+      incarnationOf(seed),
       nodeLimits(given),
     );
     this.nodes.set(node.id, node);

@@ -50,7 +50,7 @@ const fileOf = (version: number): URL => new URL(`conversation-${version}.json`,
 const bytesOf = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'));
 const hexOf = (bytes: Uint8Array = new Uint8Array(0)): string => Buffer.from(bytes).toString('hex');
 const identityOf = (keys: Keys, name: Name): Identity => identityFromSeed(bytesOf(keys[name].identity));
-/** Decides what the system's dice give next. */
+/** Decides what the system's random source gives next. */
 const draw = (bytes: Uint8Array): unknown => jest.spyOn(primitives(), 'randomBytes').mockReturnValueOnce(bytes);
 afterEach(() => void jest.restoreAllMocks());
 

@@ -1,5 +1,5 @@
 /**
- * Lets real nodes talk, with fixed keys and dice, and notes every byte between ann and bob. Cat is there so that ann
+ * Lets real nodes talk, with fixed keys and seeds, and notes every byte between ann and bob. Cat is there so that ann
  * has something to pass on.
  */
 import { jest } from '@jest/globals';

@@ -11,7 +11,7 @@ import { TestHost } from './test-host.ts';
 import { CONFIG, Echo, events, GOSSIP, idOf, marks, ofType, returning, tells, wireOf, wrap } from './wrapped.ts';
 
 describe('passing', () => {
-  /** Dice that always pass, choose the first candidate and give the shortest waits. */
+  /** A random source that always passes, chooses the first candidate and gives the shortest waits. */
   const eager: Random = { below: (bound) => (bound === 2 ** 32 ? bound - 1 : bound === 2 ? 1 : 0), fork: () => eager };
   const heldKeys = (host: TestHost): string[] =>
     [...host.saved.keys()].filter((key) => key.startsWith('/~/gossip/held/'));

@@ -90,7 +90,7 @@ export type ChatUpdate =
 
 /**
  * Opens, creates or joins a group for `hearsay chat`.
- * @param place the name of a group, or an invite to one
+ * @param nameOrLink the name of a group, or an invite to one
  * @param as the user's own name for the group of a friend
  * @throws HearsayError as `node.group` and `node.accept` do
  */

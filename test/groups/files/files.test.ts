@@ -53,11 +53,11 @@ class Member {
 }
 
 test('a file that is here is not read again for each Blob of it', async () => {
-  const place = await store();
-  const files = new Files(place, new Member().port);
+  const fileStore = await store();
+  const files = new Files(fileStore, new Member().port);
   const { file } = await files.attach(new Uint8Array(1_000), {});
   let finds = 0;
-  place.find = () => Promise.resolve(void (finds += 1));
+  fileStore.find = () => Promise.resolve(void (finds += 1));
   await files.whole(file);
   files.spread([{ file, size: 1_000, name: '', type: '', key: '' }], ANN);
   expect(finds).toBe(0);
@@ -133,11 +133,11 @@ test('files that load by themselves and never end get the same quota as others, 
   for (const size of [300_000, 300_001, 300_002, 300_003]) photos.push(await ann.attach(new Uint8Array(size), {}));
   let givesAll = false;
   const warned: string[] = [];
-  const place = await store();
+  const fileStore = await store();
   const begun = new Set<string>();
-  const begin = place.begin.bind(place);
-  place.begin = (file, ...about) => begin(file, ...about).finally(() => begun.add(file));
-  const files = new Files(place, {
+  const begin = fileStore.begin.bind(fileStore);
+  fileStore.begin = (file, ...about) => begin(file, ...about).finally(() => begun.add(file));
+  const files = new Files(fileStore, {
     ...member.port,
     bulkTransfers: { ...member.port.bulkTransfers, expect: (_from, take) => takes.push(take) },
     tell: (_to, question, answer) =>
@@ -146,41 +146,41 @@ test('files that load by themselves and never end get the same quota as others, 
     warn: (name) => warned.push(name),
   });
   files.spread(photos, ANN);
-  while (begun.size < photos.length || place.files.size > 2) await new Promise((resolve) => setImmediate(resolve));
+  while (begun.size < photos.length || fileStore.files.size > 2) await new Promise((resolve) => setImmediate(resolve));
   expect(warned).toEqual(['not-saved']);
   givesAll = true;
-  const { file } = photos.find((photo) => !place.files.has(photo.file))!;
+  const { file } = photos.find((photo) => !fileStore.files.has(photo.file))!;
   await files.whole(file);
-  expect(place.files.get(file)).toMatchObject({ isWhole: true });
+  expect(fileStore.files.get(file)).toMatchObject({ isWhole: true });
   await Promise.all([ann.close(), files.close()]);
 });
 
 test('a large file is taken in while many others are open', async () => {
-  const place = await store();
+  const fileStore = await store();
   const others: string[] = [];
-  for (let i = 1; i < 10; i += 1) others.push(await place.add(new Uint8Array(i)));
+  for (let i = 1; i < 10; i += 1) others.push(await fileStore.add(new Uint8Array(i)));
   const film = join(root, 'film');
   writeFileSync(film, new Uint8Array(40 * CHUNK_BYTES));
   let isDone = false;
-  const added = place.add(film).finally(() => (isDone = true));
-  for (let i = 0; !isDone; i += 1) await place.read(others[i % others.length]!, 0, 0, 1);
+  const added = fileStore.add(film).finally(() => (isDone = true));
+  for (let i = 0; !isDone; i += 1) await fileStore.read(others[i % others.length]!, 0, 0, 1);
   expect(await added).toMatch(/-10485760$/);
-  await place.close();
+  await fileStore.close();
 });
 
 test('attaching a file again leaves the Blobs of it as they are', async () => {
-  const place = await store();
-  const file = await place.add(new Uint8Array(9));
-  const blob = await place.blob(file, '');
-  await place.add(new Uint8Array(9));
+  const fileStore = await store();
+  const file = await fileStore.add(new Uint8Array(9));
+  const blob = await fileStore.blob(file, '');
+  await fileStore.add(new Uint8Array(9));
   expect((await blob.arrayBuffer()).byteLength).toBe(9);
-  await place.close();
+  await fileStore.close();
 });
 
 test('a file whose hashes a power cut took is not whole', async () => {
-  const place = await store('cut');
-  const file = await place.add(new Uint8Array(9));
-  await place.close();
+  const fileStore = await store('cut');
+  const file = await fileStore.add(new Uint8Array(9));
+  await fileStore.close();
   const path = join(root, 'files', 'cut');
   truncateSync(
     join(
@@ -193,9 +193,9 @@ test('a file whose hashes a power cut took is not whole', async () => {
 });
 
 test('a crash while a file is removed leaves nothing that counts as whole', async () => {
-  const place = await store('torn');
-  const file = await place.add(new Uint8Array(9));
-  await place.close();
+  const fileStore = await store('torn');
+  const file = await fileStore.add(new Uint8Array(9));
+  await fileStore.close();
   rmSync(join(root, 'files', 'torn', file));
   expect([...(await store('torn')).files.keys()]).toEqual([]);
   expect(readdirSync(join(root, 'files', 'torn'))).toEqual([]);
@@ -221,28 +221,28 @@ test('whoever only asks for the headers of a film loads none of it', async () =>
 });
 
 test('of two files that end at the same time, one goes if there is no room for both', async () => {
-  const place = await store();
+  const fileStore = await store();
   const sizes = [300_000, 300_001];
   const whole: string[] = [];
   for (const size of sizes) {
-    const file = await place.add(new Uint8Array(size));
+    const file = await fileStore.add(new Uint8Array(size));
     // As if it had come from Ann, and a crash had been faster than `finish`.
-    const hashes = (await place.read(file, HASHES, 0, lengthOf(file, HASHES)))!;
-    await place.remove(file);
-    await place.begin(file, ANN, hashes);
-    for (const chunk of [0, 1]) await place.write(file, chunk, [new Uint8Array(lengthOf(file, chunk))]);
+    const hashes = (await fileStore.read(file, HASHES, 0, lengthOf(file, HASHES)))!;
+    await fileStore.remove(file);
+    await fileStore.begin(file, ANN, hashes);
+    for (const chunk of [0, 1]) await fileStore.write(file, chunk, [new Uint8Array(lengthOf(file, chunk))]);
     whole.push(file);
   }
   const removed: (string | undefined)[] = [];
-  place.remove = (file) => Promise.resolve(void removed.push(file));
-  const finish = place.finish.bind(place);
+  fileStore.remove = (file) => Promise.resolve(void removed.push(file));
+  const finish = fileStore.finish.bind(fileStore);
   let ended = 0;
-  place.finish = async (file) => {
+  fileStore.finish = async (file) => {
     await finish(file);
     ended += 1;
     while (ended < sizes.length) await new Promise((resolve) => setImmediate(resolve));
   };
-  const files = new Files(place, { ...new Member().port, keptBytes: () => 500_000 });
+  const files = new Files(fileStore, { ...new Member().port, keptBytes: () => 500_000 });
   await Promise.all(whole.map((file) => files.whole(file)));
   while (removed.length < sizes.length) await new Promise((resolve) => setImmediate(resolve));
   expect(new Set(removed).size).toBe(1);
@@ -250,18 +250,18 @@ test('of two files that end at the same time, one goes if there is no room for b
 });
 
 test('whoever still reads a file when the group closes, leaves none open', async () => {
-  const place = await store();
-  const file = await place.add(new Uint8Array(3 * CHUNK_BYTES));
-  const finding = expect(place.find(file)).rejects.toThrow('closed');
-  await place.close();
+  const fileStore = await store();
+  const file = await fileStore.add(new Uint8Array(3 * CHUNK_BYTES));
+  const finding = expect(fileStore.find(file)).rejects.toThrow('closed');
+  await fileStore.close();
   await finding;
 });
 
 test('a stream of a file that the disk cannot read fails as the store, and not as a file that is gone', async () => {
-  const place = await store();
-  const files = new Files(place, new Member().port);
+  const fileStore = await store();
+  const files = new Files(fileStore, new Member().port);
   const { file } = await files.attach(new Uint8Array(9), {});
-  place.read = () => Promise.reject(new Error('EIO'));
+  fileStore.read = () => Promise.reject(new Error('EIO'));
   await expect(files.read(file, 0)).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
   await files.close();
 });

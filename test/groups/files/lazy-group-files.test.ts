@@ -59,7 +59,7 @@ interface Friend {
   readonly dir: string;
 }
 
-/** Bytes that depend on their place. */
+/** Bytes that depend on their offset. */
 const content = (length: number): Uint8Array => Uint8Array.from({ length }, (_, i) => (i * i) >> 5);
 const bytesOf = async (blob: Blob): Promise<Buffer> => Buffer.from(await blob.arrayBuffer());
 const post = (group: Group<Post>, text: string): Promise<{ readonly data: Post }> =>

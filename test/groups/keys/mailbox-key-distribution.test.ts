@@ -1,4 +1,4 @@
-/** The letters of a device leave, or somebody learns that they did not. */
+/** The sealed boxes of a device leave, or somebody learns that they did not. */
 import { expect, test } from '@jest/globals';
 import { MailboxKeyDistribution } from '../../../src/groups/keys/mailbox-key-distribution.ts';
 import { boxPublicKeyOf } from '../../../src/groups/keys/sealed-box.ts';

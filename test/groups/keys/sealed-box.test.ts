@@ -1,4 +1,4 @@
-/** Members who only meet at a keeper get new secrets by letters. */
+/** Members who only meet at a keeper get new secrets by sealed boxes. */
 import { expect, test } from '@jest/globals';
 import { admitOffline } from '../../../src/groups/devices/backup/offline-admission.ts';
 import { CAT, Cat } from '../support/cat.ts';
@@ -122,7 +122,7 @@ test('once a month a member makes a new secret, which reaches those who are away
     ['one', 'two', 'three'],
     ['one', 'two', 'three'],
   ]);
-  // Somebody who copied the disk, but not the key for letters.
+  // Somebody who copied the disk, but not the key for sealed boxes.
   copy.delete('letters');
   bob.saved = copy;
   cat.visit(bob);
@@ -150,7 +150,7 @@ test('a member who is no friend of the keeper can make a new secret, too, and it
   expect([ann, bob].map(({ texts }) => [...texts].sort())).toEqual(Array(2).fill(['one', 'three', 'two']));
 });
 
-/** Ann's disk as it was before Bob made a new secret, in a letter that Ann has taken out since. */
+/** Ann's disk as it was before Bob made a new secret, in a sealed box that Ann has taken out since. */
 function withBackup() {
   const { circle, cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];

@@ -39,6 +39,6 @@ test('it sees a plain form of a name that it does not take, hears everything, an
   for (const group of [ann, bob]) await history(group, ({ length }) => length === 1);
   expect(ann.people.map(({ name }) => name).sort()).toEqual(['Ann', 'Bob', 'Cat 👩💻']);
   await minute();
-  // Three members give 18 signs of life, each to two others, which acknowledge them. Links say that they are alive.
+  // Three members give 18 heartbeats, each to two others, which acknowledge them. Links say that they are alive.
   expect(await minute()).toBeLessThan(150);
 });

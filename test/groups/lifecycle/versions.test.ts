@@ -108,7 +108,7 @@ test('a name in full also reaches members whose neighbours all have the first ve
   const circle = new Circle('Ann', 'Bob');
   const [ann, bob] = circle.members as [Member, Member];
   circle.pass(10_000);
-  // Only signs of life go from one to the other now.
+  // Only heartbeats go from one to the other now.
   bob.strangers.add(ann);
   bob.name = 'Bo\u00adb';
   bob.restart();

@@ -1,4 +1,4 @@
-/** A friend who says that it keeps, and does what the dice say. */
+/** A friend who claims to be a keeper, and misbehaves at random. */
 import type { PeerId } from '../../../src/base/ids.ts';
 import { isKeeperStoreState } from '../../../src/groups/keepers/server/wire.ts';
 import type { Put, KeeperStoreState } from '../../../src/groups/keepers/server/wire.ts';

@@ -54,7 +54,7 @@ const MAX_PAYLOAD_BYTES = 2_048;
 const TICK_MS = 5_000;
 /** Within this time members tell each other everything after they have met. */
 const TALK_MS = 10_000;
-/** Six signs of life: enough to find out what got lost, even if some of them are lost, too. */
+/** Six heartbeats: enough to find out what got lost, even if some of them are lost, too. */
 const QUIET_MS = 60_000;
 const KEEP = { messages: 10_000, bytes: 2 ** 24 };
 const START_MS = Date.UTC(2026, 0);
@@ -307,7 +307,7 @@ class Device {
     this.#show(this.core.snapshot);
   }
 
-  /** Every ten seconds a sign of life. */
+  /** Every ten seconds a heartbeat. */
   #tick(isHere: boolean): void {
     this.later(TICK_MS, () => {
       if (isHere) this.act((core) => core.sendHeartbeat(null));

@@ -87,7 +87,7 @@ export const wreckedGroup: Attack = attack<Wreck>(
     await peer.send(mallory.sync({ type: 'have', summaries: { roll: ['0'.repeat(32)] } }));
     await mallory.asked('roll');
     await mallory.give('roll', encode(adds));
-    // Signs of life, and messages with huge numbers and dates.
+    // Heartbeats, and messages with huge numbers and dates.
     await mallory.publish(
       sub,
       keys.map((key) => mallory.rumor('now', mallory.signed(['here', Date.now(), { high: FAR, status: null }], key))),

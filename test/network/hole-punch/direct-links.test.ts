@@ -24,7 +24,7 @@ async function start(options: NodeOptions): Promise<HearsayNode> {
 }
 
 /** Bob and Cat, whom nobody can dial, and Ann, who carries their link. */
-async function carried(
+async function relayedPair(
   ann: NodeOptions,
   bob: NodeOptions,
   cat: NodeOptions,
@@ -41,7 +41,7 @@ async function carried(
 const moved = (node: HearsayNode): Promise<unknown> => next(node.events$, ({ type }) => type === 'link-moved');
 
 test('a link moves from a friend to a data channel while both publish, and no line is lost or repeated', async () => {
-  const [ann, bob, cat] = await carried({ listen: 'ws://127.0.0.1:0' }, {}, {});
+  const [ann, bob, cat] = await relayedPair({ listen: 'ws://127.0.0.1:0' }, {}, {});
   const [atBob, atCat] = [await bob.run('lines', app()), await cat.run('lines', app())];
   const heard = { bob: [] as unknown[], cat: [] as unknown[] };
   atBob.received$.subscribe(({ data }) => heard.bob.push(data));
@@ -84,7 +84,7 @@ describe('a link stays with the friend', () => {
 
   /** Resolves when one of them has been refused a direct connection, or has given up. The link still works then. */
   async function stays(bobs: NodeOptions, cats: NodeOptions, over: Promise<unknown>): Promise<void> {
-    const [, bob, cat] = await carried({ listen: 'memory://ann:0', ...memory('ann') }, bobs, cats);
+    const [, bob, cat] = await relayedPair({ listen: 'memory://ann:0', ...memory('ann') }, bobs, cats);
     const events: string[] = [];
     for (const node of [bob, cat]) node.events$.subscribe(({ type }) => events.push(type));
     const [atBob, atCat] = [await bob.run('lines', app()), await cat.run('lines', app())];

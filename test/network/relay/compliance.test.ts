@@ -1,4 +1,4 @@
-/** A friend's door passes the tests for transports, over WebSockets and in memory. */
+/** A friend's relay passes the tests for transports, over WebSockets and in memory. */
 import { describe, test } from '@jest/globals';
 import { reservationIdOf } from '../../../src/network/relay/relay-protocol.ts';
 import { RelayServer } from '../../../src/network/relay/relay-server.ts';

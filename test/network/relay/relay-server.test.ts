@@ -41,7 +41,7 @@ class World {
     );
   }
 
-  /** A friend waits at ann's. @returns its door, and the calls it gets */
+  /** A friend waits at ann's. @returns its reservation, and the calls it gets */
   async friend(digit: number): Promise<{ readonly reservation: Listening; readonly calls: Connection[] }> {
     expect(this.relay.reserve(idOf(digit), reservationIdOf(secretOf(digit)), true)).toBeUndefined();
     const calls: Connection[] = [];
@@ -177,7 +177,7 @@ describe('callers', () => {
     const taken = await from('eve', 'mal');
     expect(taken).not.toContain('refused');
     expect(await from('bob')).not.toContain('refused');
-    // Now both places belong to callers that stay. The second call has to go.
+    // Now both slots belong to callers that stay. The second call has to go.
     expect(await from('cat', 'cat')).toContain('refused');
   });
 

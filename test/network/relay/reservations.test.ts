@@ -93,7 +93,7 @@ test('two nodes that only have a directory meet through a friend who listens, an
   const up = next(cat.events$, (event) => event.type === 'link-up' && event.peer === bob.id);
   await cat.pals.redeem(await bob.pals.invite()); // Waits for the door.
   expect(await up).toMatchObject({ dialled: true, via: 'carried' });
-  // Cat dialled Bob's door, and has no link to Ann, who carries it. Bob waits there.
+  // Cat dialled Bob's relay address, and has no link to Ann, who is the relay. Bob waits there.
   expect(cat.links()).toMatchObject([{ peer: bob.id, isCarried: true, via: undefined }]);
   await linked(bob, cat);
   expect(bob.links()).toMatchObject([
@@ -237,7 +237,7 @@ test('a direct connection takes the link from a friend who carries it, and keeps
   const passed: Uint8Array[] = [];
   const network = new MemoryNetwork();
   const ann = await start({ ...LISTEN, transports: [overheard(wsTransport(), passed)] });
-  // Bob listens in memory, which only cat can reach, and has a door at ann's.
+  // Bob listens in memory, which only cat can reach, and has a relay reservation at ann's.
   const bob = await start({ listen: 'memory://bob', transports: [wsTransport(), network.transport('bob')] });
   const cat = await start({ transports: [wsTransport(), network.transport('cat')] });
   await bob.pals.redeem(await ann.pals.invite());
@@ -257,10 +257,10 @@ test('a direct connection takes the link from a friend who carries it, and keeps
     for (const until = said + count; said < until; said += 1) await atBob.poke('say', `${said}`);
     while (heard.length < said) await next(atCat.received$);
   };
-  const carried = (): number => passed.reduce((sum, { length }) => sum + length, 0);
-  const before = carried();
+  const relayedBytes = (): number => passed.reduce((sum, { length }) => sum + length, 0);
+  const before = relayedBytes();
   await sayAll(20);
-  expect(carried()).toBeGreaterThan(before);
+  expect(relayedBytes()).toBeGreaterThan(before);
   await Promise.all([sayAll(50), dialled(direct)]);
   await Promise.all([sayAll(50), dialled(relayAddress)]);
   const moved = passed.length;
@@ -270,7 +270,7 @@ test('a direct connection takes the link from a friend who carries it, and keeps
   expect(passed.length - moved).toBeLessThan(10);
 });
 
-/** A transport that notes every message that passes a door. */
+/** A transport that notes every message that passes a relay. */
 function overheard(transport: Transport, passed: Uint8Array[]): Transport {
   const noting = (connection: Connection): Connection => ({
     remoteHost: connection.remoteHost,

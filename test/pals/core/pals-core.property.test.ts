@@ -4,7 +4,7 @@ import type { PeerId } from '../../../src/base/ids.ts';
 import { PalsCore } from '../../../src/pals/core/pals-core.ts';
 import type { PalRecord, PalsEffect, PalsInput } from '../../../src/pals/core/types.ts';
 import { seededRandom } from '../../../src/base/random.ts';
-import { ANN, BOB, CAT, DAN, DAY, HOUR, incarnationNumbered, NOW } from '../friends.ts';
+import { ANN, BOB, CAT, DAN, DAY, HOUR, incarnationOf, NOW } from '../friends.ts';
 
 /** A core with its saved records and a clock that may be wrong. */
 class Node {
@@ -42,7 +42,7 @@ class Node {
     return new PalsCore(
       {
         self: this.id,
-        incarnation: incarnationNumbered(this.#lives * 2 + (this.id === ANN ? 0 : 1)),
+        incarnation: incarnationOf(this.#lives * 2 + (this.id === ANN ? 0 : 1)),
         random: seededRandom(1),
         maxPals: 4,
         maxLinks: 4,
@@ -214,7 +214,7 @@ const seq = fc.oneof(
   fc.constant(Number.MAX_SAFE_INTEGER),
 );
 const register = fc.record({ kind: fc.constantFrom('hey' as const, 'bye' as const), seq });
-const incarnation = fc.constantFrom(incarnationNumbered(1), incarnationNumbered(2), incarnationNumbered(3));
+const incarnation = fc.constantFrom(incarnationOf(1), incarnationOf(2), incarnationOf(3));
 const hello = fc.record({ incarnation, mine: fc.option(register), held: fc.option(seq) });
 const lists = fc.array(fc.constantFrom('', 'chess', 'work', 'x'.repeat(65)), { maxLength: 2 });
 const input: fc.Arbitrary<PalsInput> = fc.oneof(

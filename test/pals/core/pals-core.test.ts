@@ -13,7 +13,7 @@ import {
   HOUR,
   kept,
   leeche,
-  incarnationNumbered,
+  incarnationOf,
   notified,
   NOW,
   refused,
@@ -38,12 +38,12 @@ const part = (peer: PeerId, ...lists: string[]): PalsInput => ({ type: 'Part', p
 const hey = (from: PeerId, seq: number): PalsInput => ({
   type: 'GestureReceived',
   from,
-  gesture: { kind: 'hey', seq, incarnation: incarnationNumbered(2) },
+  gesture: { kind: 'hey', seq, incarnation: incarnationOf(2) },
 });
 const bye = (from: PeerId, seq: number): PalsInput => ({
   type: 'GestureReceived',
   from,
-  gesture: { kind: 'bye', seq, incarnation: incarnationNumbered(2) },
+  gesture: { kind: 'bye', seq, incarnation: incarnationOf(2) },
 });
 const up = (peer: PeerId): PalsInput => ({ type: 'LinkUp', peer });
 const down = (peer: PeerId): PalsInput => ({ type: 'LinkDown', peer });
@@ -56,12 +56,12 @@ const answered = (peer: PeerId, seq: number, refusal?: string): PalsInput => ({
 const hello = (from: PeerId, said: Partial<Hello> = {}): PalsInput => ({
   type: 'HelloReceived',
   from,
-  hello: { incarnation: incarnationNumbered(2), mine: null, held: null, ...said },
+  hello: { incarnation: incarnationOf(2), mine: null, held: null, ...said },
 });
 const greeted = (to: PeerId, said: Partial<Hello> = {}): PalsEffect => ({
   type: 'SendHello',
   to,
-  hello: { incarnation: incarnationNumbered(1), mine: null, held: null, ...said },
+  hello: { incarnation: incarnationOf(1), mine: null, held: null, ...said },
 });
 const mine = (kind: 'hey' | 'bye', seq: number, acked = false): PalRecord['mine'] => ({ kind, seq, acked });
 
@@ -327,7 +327,7 @@ describe('receipts', () => {
 
 // test/rules.md#p7
 describe('a peer that lost its data', () => {
-  const mutual: PalRecord = { ...target(5), theirs: { kind: 'hey', seq: 9 }, incarnation: incarnationNumbered(3) };
+  const mutual: PalRecord = { ...target(5), theirs: { kind: 'hey', seq: 9 }, incarnation: incarnationOf(3) };
   test.each<Row>([
     {
       name: 'a mutual that lost its data is no leeche any more, and gets a new hey',
@@ -339,7 +339,7 @@ describe('a peer that lost its data', () => {
         notified('reset', BOB),
         sent(BOB, 'hey', NOW),
         timer(BOB),
-        kept(BOB, { lists: [], mine: mine('hey', NOW), incarnation: incarnationNumbered(2) }),
+        kept(BOB, { lists: [], mine: mine('hey', NOW), incarnation: incarnationOf(2) }),
       ],
     },
     {
@@ -358,23 +358,23 @@ describe('a peer that lost its data', () => {
           lists: [],
           mine: mine('hey', NOW),
           theirs: { kind: 'hey', seq: 1 },
-          incarnation: incarnationNumbered(2),
+          incarnation: incarnationOf(2),
         }),
       ],
     },
     {
       name: 'a leeche that lost its data is no leeche any more, and gets nothing',
-      saved: [[BOB, { ...leeche(9), incarnation: incarnationNumbered(3) }]],
+      saved: [[BOB, { ...leeche(9), incarnation: incarnationOf(3) }]],
       before: [up(BOB)],
       input: hello(BOB),
-      effects: [emitted('away', BOB), notified('reset', BOB), kept(BOB, { incarnation: incarnationNumbered(2) })],
+      effects: [emitted('away', BOB), notified('reset', BOB), kept(BOB, { incarnation: incarnationOf(2) })],
     },
     {
       name: 'a peer that lost its data does not need our bye',
-      saved: [[BOB, { ...STRANGER, mine: mine('bye', 5), incarnation: incarnationNumbered(3) }]],
+      saved: [[BOB, { ...STRANGER, mine: mine('bye', 5), incarnation: incarnationOf(3) }]],
       before: [up(BOB)],
       input: hello(BOB),
-      effects: [kept(BOB, { mine: mine('bye', 5, true), incarnation: incarnationNumbered(2) })],
+      effects: [kept(BOB, { mine: mine('bye', 5, true), incarnation: incarnationOf(2) })],
     },
     {
       name: 'a gesture can also show that a peer lost its data',
@@ -401,7 +401,7 @@ describe('a peer that lost its data', () => {
       saved: [[BOB, target(5)]],
       before: [up(BOB)],
       input: hello(BOB, { held: 5 }),
-      effects: [kept(BOB, { ...target(5), incarnation: incarnationNumbered(2) })],
+      effects: [kept(BOB, { ...target(5), incarnation: incarnationOf(2) })],
     },
     {
       name: 'the same incarnation is not a sign of lost data',
@@ -420,12 +420,10 @@ describe('clocks', () => {
   });
 
   test('a hello still counts if the seq of its gesture is too far ahead', () => {
-    const core = ann([
-      [BOB, { ...target(5), mine: mine('hey', 5), incarnation: incarnationNumbered(2), receipt: null }],
-    ]);
+    const core = ann([[BOB, { ...target(5), mine: mine('hey', 5), incarnation: incarnationOf(2), receipt: null }]]);
     core.step(up(BOB), NOW);
     expect(core.step(hello(BOB, { mine: { kind: 'hey', seq: NOW + 2 * DAY }, held: 5 }), NOW)).toEqual([
-      kept(BOB, { ...target(5), incarnation: incarnationNumbered(2) }),
+      kept(BOB, { ...target(5), incarnation: incarnationOf(2) }),
     ]);
   });
 
@@ -530,58 +528,58 @@ describe('hello', () => {
         emitted('near', BOB),
         notified('added', BOB),
         greeted(BOB, { held: 7 }),
-        kept(BOB, { ...leeche(7), incarnation: incarnationNumbered(2) }),
+        kept(BOB, { ...leeche(7), incarnation: incarnationOf(2) }),
       ],
     },
     {
       name: 'a hello replaces a lost acknowledgement',
-      saved: [[BOB, { ...STRANGER, lists: [], mine: mine('hey', 5), incarnation: incarnationNumbered(2) }]],
+      saved: [[BOB, { ...STRANGER, lists: [], mine: mine('hey', 5), incarnation: incarnationOf(2) }]],
       before: [up(BOB)],
       input: hello(BOB, { held: 5 }),
-      effects: [kept(BOB, { ...target(5), incarnation: incarnationNumbered(2) })],
+      effects: [kept(BOB, { ...target(5), incarnation: incarnationOf(2) })],
     },
     {
       name: 'if a hello shows that the peer missed our last gesture, we send it again',
-      saved: [[BOB, { ...target(5), incarnation: incarnationNumbered(2) }]],
+      saved: [[BOB, { ...target(5), incarnation: incarnationOf(2) }]],
       before: [up(BOB)],
       input: hello(BOB, { held: 4 }),
       effects: [
         sent(BOB, 'hey', 5),
         timer(BOB),
-        kept(BOB, { ...target(5), incarnation: incarnationNumbered(2), receipt: null, mine: mine('hey', 5) }),
+        kept(BOB, { ...target(5), incarnation: incarnationOf(2), receipt: null, mine: mine('hey', 5) }),
       ],
     },
     {
       name: 'if a hello shows a later gesture of ours than we remember, we send one with a higher seq',
-      saved: [[BOB, { ...target(5), incarnation: incarnationNumbered(2) }]],
+      saved: [[BOB, { ...target(5), incarnation: incarnationOf(2) }]],
       before: [up(BOB)],
       input: hello(BOB, { held: NOW + HOUR }),
       effects: [
         sent(BOB, 'hey', NOW + HOUR + 1),
         timer(BOB),
-        kept(BOB, { lists: [], mine: mine('hey', NOW + HOUR + 1), incarnation: incarnationNumbered(2) }),
+        kept(BOB, { lists: [], mine: mine('hey', NOW + HOUR + 1), incarnation: incarnationOf(2) }),
       ],
     },
     {
       name: 'a hello that claims an impossible seq of ours is not believed',
-      saved: [[BOB, { ...target(5), incarnation: incarnationNumbered(2) }]],
+      saved: [[BOB, { ...target(5), incarnation: incarnationOf(2) }]],
       before: [up(BOB)],
       input: hello(BOB, { held: NOW + DAY + 1 }),
       effects: [
         sent(BOB, 'hey', 5),
         timer(BOB),
-        kept(BOB, { ...target(5), incarnation: incarnationNumbered(2), receipt: null, mine: mine('hey', 5) }),
+        kept(BOB, { ...target(5), incarnation: incarnationOf(2), receipt: null, mine: mine('hey', 5) }),
       ],
     },
     {
       name: 'a hello that claims the highest possible seq of ours cannot push our next one past the clock',
-      saved: [[BOB, { ...target(5), incarnation: incarnationNumbered(2) }]],
+      saved: [[BOB, { ...target(5), incarnation: incarnationOf(2) }]],
       before: [up(BOB)],
       input: hello(BOB, { held: NOW + DAY }),
       effects: [
         sent(BOB, 'hey', NOW),
         timer(BOB),
-        kept(BOB, { lists: [], mine: mine('hey', NOW), incarnation: incarnationNumbered(2) }),
+        kept(BOB, { lists: [], mine: mine('hey', NOW), incarnation: incarnationOf(2) }),
       ],
     },
   ])('$name', (row) => expect(run(row)).toEqual(row.effects));

@@ -77,7 +77,7 @@ describe('the seen-set', () => {
     expect([8_199, 8_200, 8_999].map((n) => set.get(idOf(n))?.hops)).toEqual([undefined, 2, 2]);
   });
 
-  // If each search began at the oldest id again, new ids would take the places of recent ones, and a third of those
+  // If each search began at the oldest id again, new ids would take the slots of recent ones, and a third of those
   // checked here would be gone.
   test.each([2, 3, 5])('a full set with ids from %i equally busy peers remembers the latest ones', (sources) => {
     const set = new SeenSet(1_000, KEY);
@@ -138,13 +138,13 @@ describe('the seen-set', () => {
   });
 
   test('ids that start alike on purpose are spread over the table by a secret', () => {
-    // 10,000 ids with the same first 32 bits, which an author can find, in a table of 2^15 places.
+    // 10,000 ids with the same first 32 bits, which an author can find, in a table of 2^15 slots.
     const seconds = Array.from({ length: 10_000 }, (_, n) =>
       createHash('sha256').update(String(n)).digest().readUInt32BE(),
     );
     const bucketsUnder = (key: IdHashKey): number[] => seconds.map((second) => hashIndex(0, second, key, 32 - 15));
     const key = randomHashKey();
-    // At random, they would take about 8,620 places.
+    // At random, they would take about 8,620 slots.
     expect(new Set(bucketsUnder(key)).size).toBeGreaterThan(7_000);
     const other = bucketsUnder([key[0] ^ 0x5a5a5a5a, key[1] ^ 0x5a5a5a5a]);
     const same = bucketsUnder(key).filter((place, n) => place === other[n]);

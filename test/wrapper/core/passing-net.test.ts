@@ -90,7 +90,7 @@ describe('no rumor is lost, delivered twice or held forever', () => {
 /** Whether a rumor goes to all subscribers. */
 const isOpen = ({ type }: Wire): boolean => type === 'Rumor' || type === 'Offer';
 
-/** Dice without diffusers. */
+/** A random source without diffusers. */
 function withoutDiffusers(random: Random): Random {
   return {
     below: (bound) => (bound === DIFFUSERS_ONE_IN ? 1 : random.below(bound)),

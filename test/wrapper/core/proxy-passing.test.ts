@@ -1,5 +1,5 @@
 /**
- * Passing, as tables of exact effects with loaded dice: see test/rules.md#publishing-and-passing and #passing. Whole
+ * Passing, as tables of exact effects with scripted coins: see test/rules.md#publishing-and-passing and #passing. Whole
  * networks are in passing-net.test.ts.
  */
 import { describe, expect, test } from '@jest/globals';
@@ -28,12 +28,12 @@ type In = Input<string>;
 type Out = GossipEffect<string>;
 
 const ID = rumorOf(1);
-/** Every embargo under {@link loaded} dice. */
+/** Every embargo under {@link loaded} randomness. */
 const EMBARGO = EMBARGO_MIN_MS;
 const DEADLINE = NOW + EMBARGO;
 
 /**
- * Dice that give the shortest waits, these coins in turn (1 passes; the last one repeats), the first candidate, and no
+ * Draws the shortest waits, these coins in turn (1 passes; the last one repeats), the first candidate, and no
  * diffusers.
  */
 function loaded(...coins: readonly number[]): Random {
@@ -767,7 +767,7 @@ describe('proxies that we avoid', () => {
     const core = coreOf(COIN);
     core.step(answered(BOB, true), NOW);
     core.step(sign, NOW);
-    // The dice expect a choice after each toss.
+    // The random source expects a choice after each toss.
     core.step({ type: 'TimerFired', timer: { of: 'leave', id: rumorOf(9) } }, NOW);
     expect(wayOf(core, 1, NOW)).toBe(BOB);
   });

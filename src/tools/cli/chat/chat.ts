@@ -61,7 +61,7 @@ const NODE_TIMEOUT_MS = 5_000;
 
 /**
  * Runs a chat on the node that is running in `dir`, or else on a node that it starts there.
- * @param place the name of a group, or an invite to one
+ * @param nameOrLink the name of a group, or an invite to one
  * @returns whether every line was sent
  * @throws HearsayError as `createNode`, `node.group` and `node.accept` do
  */

@@ -93,7 +93,7 @@ export class KeeperNetwork {
       this.nowMs += tickMs;
       for (const member of this.members) {
         if (!member.isOnline) continue;
-        member.keeping.tick(this.nowMs);
+        member.keeperSync.tick(this.nowMs);
         // Run all events caused by one member's tick before the next member ticks, since real members do not tick
         // simultaneously.
         this.settle();
@@ -142,7 +142,7 @@ export class SimulatedClient {
   readonly #followed = new Map<string, PeerId>();
   /** A token for the current link to each keeper. Replies from an earlier link are dropped. */
   readonly #links = new Map<PeerId, object>();
-  keeping!: KeeperSync;
+  keeperSync!: KeeperSync;
   isOnline = false;
   readonly traffic = { sentBytes: 0, receivedBytes: 0 };
   /** The misbehaviour of keepers that this member has reported. */
@@ -160,18 +160,18 @@ export class SimulatedClient {
   restart(): void {
     this.#links.clear();
     this.#followed.clear();
-    this.keeping = this.#start();
-    for (const [name, replica] of this.#replicas) this.keeping.add(name, replica);
+    this.keeperSync = this.#start();
+    for (const [name, replica] of this.#replicas) this.keeperSync.add(name, replica);
     this.use(this.#network.keepers.map(({ end }) => end.id));
   }
 
   use(keepers: readonly PeerId[]): void {
-    this.keeping.use(keepers, this.#network.nowMs);
+    this.keeperSync.use(keepers, this.#network.nowMs);
   }
 
   /** Uploads a replica's changes to the keepers without waiting for a tick, as after the user has sent a message. */
   hurry(name: string): void {
-    this.keeping.hurry(this.#network.nowMs, name);
+    this.keeperSync.hurry(this.#network.nowMs, name);
     if (this.isOnline) this.#network.settle();
   }
 
@@ -181,7 +181,7 @@ export class SimulatedClient {
 
   onState(storeId: string, state: KeeperStoreState): void {
     this.traffic.receivedBytes += 12 + 90 * Object.keys(state.chains).length;
-    if (this.isOnline) this.keeping.receivedState(storeId, state, this.#network.nowMs);
+    if (this.isOnline) this.keeperSync.receivedState(storeId, state, this.#network.nowMs);
   }
 
   /** Brings the link to a keeper up or down. */
@@ -191,13 +191,13 @@ export class SimulatedClient {
     for (const [storeId, keeper] of this.#followed) {
       if (keeper !== end.id) continue;
       if (isUp) this.#follow(end, storeId);
-      else this.keeping.lost(storeId);
+      else this.keeperSync.lost(storeId);
     }
   }
 
   #follow(end: KeeperEndpoint, storeId: string): void {
     this.#answer(end.id, () => {
-      this.keeping.linked(storeId);
+      this.keeperSync.linked(storeId);
       const state = end.state(storeId);
       for (const each of end.twisted?.(state) ?? [state]) this.#answer(end.id, () => this.onState(storeId, each));
     });
@@ -244,21 +244,21 @@ export class SimulatedClient {
           at(keeper, (end) => {
             const sealed = end.summary(storeId, chain);
             traffic.receivedBytes += sealed.length;
-            this.keeping.summarized(storeId, chain, sealed, now());
+            this.keeperSync.summarized(storeId, chain, sealed, now());
           }),
         read: (keeper, storeId, chain, after) =>
           at(keeper, (end) => {
             const [items, last] = end.items(storeId, chain, after);
             for (const item of items) traffic.receivedBytes += item.length;
-            for (const item of items) this.keeping.item(storeId, chain, item, now());
-            this.keeping.ended(storeId, chain, last, now());
+            for (const item of items) this.keeperSync.item(storeId, chain, item, now());
+            this.keeperSync.ended(storeId, chain, last, now());
           }),
         put: (keeper, put) =>
           at(keeper, (end) => {
             traffic.sentBytes += 160 + put.item.length + put.summary.length;
             this.#network.answerFirst(() => {
               const refused = end.put(this.id, put);
-              return this.#answered(keeper, () => this.keeping.answered(put.shelf, put.chain, refused, now()));
+              return this.#answered(keeper, () => this.keeperSync.answered(put.shelf, put.chain, refused, now()));
             });
           }),
         remember: (key, progress) => void this.#progress.set(key, progress),

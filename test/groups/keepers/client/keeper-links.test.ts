@@ -120,7 +120,7 @@ test('nothing is asked of a keeper, friend or not, once no group uses it', () =>
   expect([...friend.open.keys()]).toEqual([`/letters/${ANN}`, '/shelf/2']);
   ends[1]!();
   expect([...friend.open.keys()]).toEqual([]);
-  // A group that comes later gets its letters again.
+  // A group that comes later gets its sealed boxes again.
   links.follow(CAT, '3', follower([], '3'));
   friend.open.get('/shelf/3')!.acked(undefined);
   expect([...friend.open.keys()]).toEqual(['/shelf/3', `/letters/${ANN}`]);

@@ -260,11 +260,11 @@ describe('a friend who keeps', () => {
     circle.addKeeper(keeper, true);
     circle.come(ann.member, bob.member);
     ann.list.push(Array.from({ length: 1_000 }, (_, i) => `${i} ${'x'.repeat(1_000)}`));
-    ann.member.keeping.tick(circle.nowMs);
+    ann.member.keeperSync.tick(circle.nowMs);
     for (let i = 0; i < 40; i += 1) {
       circle.settle(5);
       bob.list.push([`${i}`]);
-      bob.member.keeping.tick(circle.nowMs);
+      bob.member.keeperSync.tick(circle.nowMs);
     }
     circle.run(10);
     expect(ann.list.toJSON()).toEqual(bob.list.toJSON());

@@ -26,7 +26,7 @@ afterEach(async () => {
   for (const end of ended.splice(0).reverse()) await end();
 });
 
-async function place(): Promise<string> {
+async function tempDir(): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), 'hearsay-keep-'));
   ended.push(() => rm(dir, { recursive: true }));
   return dir;
@@ -94,7 +94,7 @@ function put(number: number, given: Partial<Put> = {}): Put {
 }
 
 test('a keeper that was killed in a write has a whole chain, with everything that it accepted', async () => {
-  const dir = await place();
+  const dir = await tempDir();
   const fixture = spawnFixture('groups/keepers/server/fixtures/put-loop', [dir]);
   let accepted = 0;
   while (accepted < 300) expect(await fixture.next()).toBe((accepted += 1));
@@ -115,7 +115,7 @@ test('a keeper that was killed in a write has a whole chain, with everything tha
 });
 
 test('only friends can begin a store, and whoever knows it can use it', async () => {
-  const { keeper } = await Keeper.open(await place());
+  const { keeper } = await Keeper.open(await tempDir());
   expect(await keeper.poke('put', put(1), STRANGER)).toBe('forbidden');
   expect(await keeper.poke('put', put(1))).toBeUndefined();
   expect(await keeper.poke('put', put(2), STRANGER)).toBeUndefined();
@@ -124,7 +124,7 @@ test('only friends can begin a store, and whoever knows it can use it', async ()
 });
 
 test('members use a store that their group has at one of them, and nobody else does, whoever knows it', async () => {
-  const store = await openStore({ dir: await place() }, nodeLimits(), Date.now);
+  const store = await openStore({ dir: await tempDir() }, nodeLimits(), Date.now);
   ended.push(() => store.close());
   const agent = keeperForMembers(store, { mayUse: (peer, storeId) => peer === FRIEND && storeId === STORE });
   await agent.onLoad!(bowlOf(FRIEND));
@@ -141,7 +141,7 @@ test('members use a store that their group has at one of them, and nobody else d
 });
 
 test('a put after another item than the last one is refused, as are all in a closed store', async () => {
-  const { keeper } = await Keeper.open(await place());
+  const { keeper } = await Keeper.open(await tempDir());
   await keeper.poke('put', put(1));
   expect(await keeper.poke('put', put(1))).toBe('behind');
   expect(await keeper.poke('put', put(3))).toBe('behind');
@@ -161,12 +161,12 @@ test.each([
   ['post', { to: 'nobody', bytes: new Uint8Array(1), shelf: '' }],
   ['post', { to: STRANGER, bytes: new Uint8Array(4_097), shelf: '' }],
 ])('a `%s` of another form is refused (%#)', async (mark, data) => {
-  const { keeper } = await Keeper.open(await place());
+  const { keeper } = await Keeper.open(await tempDir());
   expect(await keeper.poke(mark, data)).toBe('bad-form');
 });
 
 test('items that a newer one replaces stay for a day, so nobody can empty a store', async () => {
-  const { keeper } = await Keeper.open(await place());
+  const { keeper } = await Keeper.open(await tempDir());
   for (const number of [1, 2]) await keeper.poke('put', put(number));
   await keeper.poke('put', put(3, { whole: 1 }));
   expect(await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`)).toHaveLength(4);
@@ -180,7 +180,7 @@ test('items that a newer one replaces stay for a day, so nobody can empty a stor
 });
 
 test('a store goes that nobody has used for a month, also from the disk', async () => {
-  const dir = await place();
+  const dir = await tempDir();
   const { keeper, store } = await Keeper.open(dir);
   await keeper.poke('put', put(1));
   keeper.nowMs += 20 * DAY_MS;
@@ -201,7 +201,7 @@ test('a store goes that nobody has used for a month, also from the disk', async 
 });
 
 test('past the quota, the largest chain loses its oldest items, and its readers learn that', async () => {
-  const dir = await place();
+  const dir = await tempDir();
   const limits = { maxBytes: 100_000 };
   const { keeper, store } = await Keeper.open(dir, limits);
   await keeper.poke('put', put(1, { chain: 'a'.repeat(16) }));
@@ -220,7 +220,7 @@ test('past the quota, the largest chain loses its oldest items, and its readers 
 });
 
 test('a member who fills a store loses the oldest items, and the others keep theirs', async () => {
-  const { keeper } = await Keeper.open(await place(), { maxBytes: 300_000 });
+  const { keeper } = await Keeper.open(await tempDir(), { maxBytes: 300_000 });
   await keeper.poke('put', put(1));
   for (let number = 2; number <= 10; number += 1) await keeper.poke('put', put(number));
   const { length } = await keeper.watch(`/shelf/${STORE}/${CHAIN}/0`);
@@ -231,7 +231,7 @@ test('a member who fills a store loses the oldest items, and the others keep the
 });
 
 test('a sealed box waits for its receiver alone, who takes it out', async () => {
-  const dir = await place();
+  const dir = await tempDir();
   const { keeper, store } = await Keeper.open(dir);
   const bytes = Uint8Array.of(1, 2, 3);
   expect(await keeper.poke('post', { to: STRANGER, bytes, shelf: '' })).toBeUndefined();
@@ -251,7 +251,7 @@ test('a sealed box waits for its receiver alone, who takes it out', async () => 
 });
 
 test('a sealed box waits for years, and its receiver may answer it without knowing a store', async () => {
-  const { keeper } = await Keeper.open(await place());
+  const { keeper } = await Keeper.open(await tempDir());
   const answer = { to: FRIEND, bytes: Uint8Array.of(2), shelf: STORE };
   await keeper.poke('post', { to: STRANGER, bytes: Uint8Array.of(1), shelf: '' });
   keeper.nowMs += 1_000 * DAY_MS;
@@ -264,7 +264,7 @@ test('a sealed box waits for years, and its receiver may answer it without knowi
 });
 
 test('only the uploader replaces an item, also in a closed store, and only by one of the same length', async () => {
-  const dir = await place();
+  const dir = await tempDir();
   const { keeper, store } = await Keeper.open(dir);
   const salt = 'a'.repeat(32);
   const [before, item] = [Uint8Array.from([...nonceOf(FRIEND, salt), ...randomBytes(36)]), new Uint8Array(48).fill(7)];
@@ -288,7 +288,7 @@ test('only the uploader replaces an item, also in a closed store, and only by on
 });
 
 test.each(['released', 'expired'])("the bytes of a file that is %s leave the keeper's files", async (how) => {
-  const dir = await place();
+  const dir = await tempDir();
   const { keeper, store } = await Keeper.open(dir);
   const item = Uint8Array.from(randomBytes(48));
   await keeper.poke('put', put(1, { chain: '0'.repeat(16), item }));

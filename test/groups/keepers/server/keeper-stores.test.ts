@@ -71,7 +71,7 @@ test('after a restart everything stands in its position, in whatever order the d
   expect(again.after('trip', 'map', 8)).toEqual([9, 10, 11, 12]);
 });
 
-/** A keeper whose clock moves on with each put. A shelf whose name ends in `.jpg` holds a file. */
+/** A keeper whose clock moves on with each put. A store whose name ends in `.jpg` holds a file. */
 class Filling {
   stores: KeeperStores;
   readonly #limits: KeeperStoreLimits;

@@ -456,7 +456,7 @@ class Story {
         if (isSample && fields.type === 'add') this.#grants.push({ id, device, parent: place, isOwn });
       }
     }
-    // The newest claim is beyond the limit if its turn comes late enough. Then what its device says has no place.
+    // The newest claim is beyond the limit if its turn comes late enough. Then what its device says has no grant.
     if (places.length > 1) link(places.at(-1) as Grant);
   }
 }

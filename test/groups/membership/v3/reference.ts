@@ -45,7 +45,7 @@ function groupBy<T>(items: Iterable<T>, keyOf: (item: T) => string): Map<string,
 
 /** The section "Grants and people": terms that depend only on which statements exist. */
 class Grants {
-  /** By id. A statement comes after the `add` of its place. */
+  /** By id. A statement comes after the `add` of its grant. */
   readonly authentic = new Map<string, Statement>();
   readonly all: string[] = [CREATION];
   readonly #answered = new Set<string>();
@@ -268,7 +268,7 @@ class Evaluation {
     }
   }
 
-  /** Ordered by place, and within each place, as step 2 says. */
+  /** Ordered by grant, and within each grant, as step 2 says. */
   #candidates(person: string): Statement[] {
     const [grants, rule] = [this.#grants, this.#rule];
     const [removals, restrictions] = [this.#counting('remove', 'expel'), this.#openRestrictions()];
@@ -362,7 +362,7 @@ class Evaluation {
     }
   }
 
-  /** Step 3, for the standing statements of one place, the oldest first. */
+  /** Step 3, for the standing statements of one grant, the oldest first. */
   #unforgotten(statements: readonly Statement[]): readonly Statement[] {
     const [grants, rule] = [this.#grants, this.#rule];
     const forget = statements.findLast(({ type }) => type === 'forget');
@@ -377,7 +377,7 @@ class Evaluation {
     return statements.filter((each) => !isDiscarded(each));
   }
 
-  /** Step 4, for the remaining statements of one place, the oldest first. */
+  /** Step 4, for the remaining statements of one grant, the oldest first. */
   #withinQuotas(statements: readonly Statement[]): Statement[] {
     const rowOf = (each: Statement): string => {
       if (isRemoval(each)) return this.#grants.isGoodbye(each) ? 'goodbye' : 'removal';

@@ -64,7 +64,7 @@ export class Scribe {
     return sha256(bytes);
   }
 
-  /** The ids of all statements so far at these places. */
+  /** The ids of all statements so far at these grants. */
   saidAt(...places: readonly Grant[]): Buffer[] {
     return this.signed.filter(({ place }) => places.includes(place)).map(({ id }) => id);
   }

@@ -13,7 +13,7 @@ import { ManualClock } from '../../../support/clock.ts';
 const ann = 'a'.repeat(64) as PeerId;
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-/** A node that dialled Ann, who is a pal. Doors open and fail when the test says so. */
+/** A node that dialled Ann, who is a pal. Relay reservations open and fail when the test says so. */
 function stage(): {
   readonly steps: ConnectionDriver;
   readonly people: ConnectionManager;

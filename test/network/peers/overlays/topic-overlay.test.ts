@@ -183,7 +183,7 @@ test('a member that we lost is probed each minute, and one that we can reach sel
     befriend(1, 2, 3, 4, 6);
     if (isLost) stage.overlay.linkDown(peerOf(6));
     else stage.overlay.received(peerOf(6), { type: 'Disconnect', generation: 6, alive: true, offer: null });
-    // Now all places are taken, so only probes ask.
+    // Now all slots are taken, so only probes ask.
     befriend(5);
     stage.sent.length = 0;
     stage.clock.advance(24 * 3_600_000);

@@ -9,7 +9,7 @@ import { ManualClock } from '../../../support/clock.ts';
 import { loneHost } from '../../../support/lone-host.ts';
 
 /** One process, to which these are handed over. It dies of `deadly`, unless it is the last one. */
-async function life(
+async function runOnce(
   level: MemoryLevel,
   keys: readonly string[],
   deadly: string,
@@ -43,21 +43,21 @@ async function life(
 test('what was being handed over at five deaths is set aside, and the next is handed over', async () => {
   const level = new MemoryLevel();
   const lives = [];
-  for (const isLast of [false, false, false, false, true]) lives.push(await life(level, ['1', '2'], '1', isLast));
+  for (const isLast of [false, false, false, false, true]) lives.push(await runOnce(level, ['1', '2'], '1', isLast));
   // The first death was before these.
   expect(lives).toEqual([['1'], ['1'], ['1'], ['1'], [['set aside', '1', 5], '2']]);
 });
 
 test('once all is handed over, no death counts any more', async () => {
   const level = new MemoryLevel();
-  await life(level, ['1'], '1', false);
-  await life(level, ['1'], 'none', true);
-  for (let deaths = 0; deaths < 4; deaths += 1) expect(await life(level, ['1'], '1', false)).toEqual(['1']);
+  await runOnce(level, ['1'], '1', false);
+  await runOnce(level, ['1'], 'none', true);
+  for (let deaths = 0; deaths < 4; deaths += 1) expect(await runOnce(level, ['1'], '1', false)).toEqual(['1']);
 });
 
 test('an agent that is stopped in the middle of an event has not died of it', async () => {
   const level = new MemoryLevel();
-  for (let start = 0; start < 5; start += 1) expect(await life(level, ['1'], 'none', false, true)).toEqual(['1']);
+  for (let start = 0; start < 5; start += 1) expect(await runOnce(level, ['1'], 'none', false, true)).toEqual(['1']);
 });
 
 test('overdue timers wake their agent in order, except those that its start cancelled or replaced', async () => {

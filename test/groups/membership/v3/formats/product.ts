@@ -98,7 +98,7 @@ function logOf(input: Author, during: ReturnType<typeof coreOf>): Uint8Array {
   return (dataIn(ring.open('sync', told[0]!.sealed)) as { bytes: Uint8Array }).bytes;
 }
 
-/** The first `put` of a member who finds an empty shelf. */
+/** The first `put` of a member who finds an empty store. */
 function firstPut(input: Input<'shelf'>): Put {
   const [ring, keeper] = [ringOf(input, input.epochSecrets), input.keeper as PeerId];
   const store = input.isAtMember ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)!;
@@ -115,16 +115,16 @@ function firstPut(input: Input<'shelf'>): Put {
     follow: () => undefined,
     put: (_keeper, put) => void puts.push(put),
   };
-  const keeping = new KeeperSync(port as KeeperSyncPort, []);
-  keeping.add(input.replica, {
+  const keeperSync = new KeeperSync(port as KeeperSyncPort, []);
+  keeperSync.add(input.replica, {
     summary: () => input.summary,
     lacks: () => false,
     missing: () => bytes(input.difference),
     merge: () => false,
   });
-  keeping.use([keeper], 0);
-  keeping.linked(store.id);
-  keeping.receivedState(store.id, { isClosed: false, chains: {} }, 0);
+  keeperSync.use([keeper], 0);
+  keeperSync.linked(store.id);
+  keeperSync.receivedState(store.id, { isClosed: false, chains: {} }, 0);
   return puts[0]!;
 }
 

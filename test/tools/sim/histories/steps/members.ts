@@ -53,7 +53,7 @@ function hostOf({ opens }: World, device: Device, invitation: Invitation): Devic
   return (sharedLinks.has(invitation) ? opens.find(isHost)?.device : undefined) ?? invitation.by;
 }
 
-/** An admission may not last if the inviter has not heard of it, or if somebody else took the same place meanwhile. */
+/** An admission may not last if the inviter has not heard of it, or if somebody else used the same invite meanwhile. */
 function doubtSharedUse({ model }: World, admission: Admission, invitation: Invitation): void {
   const [{ by, groupModel }, { by: device }, link] = [invitation, admission, sharedLinks.get(invitation)];
   if (link === undefined) return;
@@ -75,7 +75,7 @@ function doubtMembership({ model }: World, device: Device, groupModel: GroupMode
 async function accept(world: World, device: Device, invitation: Invitation, as: string | undefined): Promise<void> {
   const { model } = world;
   const { link, by: inviter, users } = invitation;
-  // The inviter's group of that name may have taken the place of the one that the link was made in.
+  // The inviter's group of that name may have taken the grant of the one that the link was made in.
   const shared = sharedLinks.get(invitation);
   const groupModel =
     (shared === undefined ? inviter.open.get(invitation.name)?.groupModel : undefined) ?? invitation.groupModel;
@@ -108,7 +108,7 @@ function consumeUse({ model, devices }: World, device: Device, invitation: Invit
   const { by, groupModel, users, places, isTakenBack } = invitation;
   const hasOtherWay = model.wasPutBack(by) || devices.some(({ parent }) => parent === device);
   const link = sharedLinks.get(invitation);
-  // Every member has heard of what happened in an earlier epoch. A use that was in doubt may have freed its place.
+  // Every member has heard of what happened in an earlier epoch. A use that was in doubt may have been returned.
   const isSure = (user: Device): boolean =>
     !model.wasCut(user, groupModel) && !link?.uses.some((use) => use.device === user && use.epoch === model.epoch);
   const hasEnded =
@@ -120,7 +120,7 @@ function consumeUse({ model, devices }: World, device: Device, invitation: Invit
   users.add(device);
 }
 
-/** Whether removing these devices ends every place that their person was given, for all that the remover can know. */
+/** Whether removing these devices ends every grant that their person was given, for all that the remover can know. */
 function coversAll({ model }: World, open: Open, person: string, devices: readonly Device[]): boolean {
   const admissions = open.groupModel.admissionsOf(person);
   const isSeen = (admission: Admission): boolean => {
