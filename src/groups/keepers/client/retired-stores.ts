@@ -1,6 +1,6 @@
 /**
  * Remembers the stores from before a key rotation that this device has yet to read to their end. The keyring derives
- * only the current store, so a restart would lose the others, and the messages in them. Sans-I/O.
+ * only the current store, so a restart would lose the others, and the messages in them.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { storeWith } from '../../keys/keeper-store-keys.ts';
