@@ -81,12 +81,22 @@ export class SharedMapWiring {
   }
 
   /**
+   * Like {@link note}, but this device gets an entry of its own even if another member has written the same value. The
+   * value then stays in the map when that member leaves.
+   */
+  noteOwn(key: string, value: unknown): void {
+    const known = [this.values.get(key), this.replica.ownValue(key, this.#port.restored())];
+    if (known.some((one) => JSON.stringify(one) !== JSON.stringify(value))) this.noteAll({ [key]: value }, true);
+  }
+
+  /**
    * Writes several values to the shared map, all or none. If there is no room they are dropped, and the current event
    * is not refused.
+   * @param isForced whether to write also the values that the map has already
    */
-  noteAll(values: Readonly<Record<string, unknown>>): void {
+  noteAll(values: Readonly<Record<string, unknown>>, isForced?: boolean): void {
     const { our, members, restored, wrote } = this.#port;
-    if (members.isIn(our) && this.replica.put(values, restored())) wrote();
+    if (members.isIn(our) && this.replica.put(values, restored(), isForced)) wrote();
   }
 }
 

@@ -94,15 +94,21 @@ export class SharedMap implements Replica {
     );
   }
 
+  /** The value that this device last wrote for a key, even if another device's entry wins. */
+  ownValue(key: string, restored?: number): unknown {
+    return this.#written.get(rowOf(this.#port.our, restored))?.get(key)?.value;
+  }
+
   /**
    * Writes values. `null` deletes one.
    * @param restored when this device was restored from a backup, if ever
+   * @param isForced whether to write also the values that the map has already
    * @returns `false` if the values exceed this device's quota
    */
-  put(values: Readonly<Record<string, unknown>>, restored?: number): boolean {
+  put(values: Readonly<Record<string, unknown>>, restored?: number, isForced?: boolean): boolean {
     const { our, sign } = this.#port;
     const isNew = ([key, value]: readonly [string, unknown]): boolean =>
-      textOf(value) !== textOf(this.values.get(key) ?? null);
+      isForced === true || textOf(value) !== textOf(this.values.get(key) ?? null);
     const fresh = Object.entries(values).filter(isNew);
     if (fresh.length === 0) return true;
     const row = rowOf(our, restored);

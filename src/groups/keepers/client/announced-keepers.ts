@@ -17,7 +17,7 @@ const MAX_CHARACTERS = 256;
 /** The group's shared map. */
 interface Notes {
   readonly values: ReadonlyMap<string, unknown>;
-  note(key: string, value: unknown): void;
+  noteOwn(key: string, value: unknown): void;
 }
 
 export class AnnouncedKeepers {
@@ -50,12 +50,16 @@ export class AnnouncedKeepers {
     if (list.length > 0) this.#pending.set(keeper, list);
   }
 
-  /** Publishes pending addresses. @param keepers the user's friends that are keepers for the group */
+  /**
+   * Publishes pending addresses. Every friend of a keeper does so, since a member's entries vanish when it leaves: the
+   * others would lose the keeper, and with it the only way to hear from a friend of the keeper who was offline then.
+   * @param keepers the user's friends that are keepers for the group
+   */
   announce(keepers: readonly PeerId[]): void {
     for (const keeper of keepers) {
       const addresses = this.#pending.get(keeper);
       this.#pending.delete(keeper);
-      if (addresses !== undefined) this.#map()?.note(ANNOUNCED_KEEPERS + keeper, addresses);
+      if (addresses !== undefined) this.#map()?.noteOwn(ANNOUNCED_KEEPERS + keeper, addresses);
     }
   }
 }
