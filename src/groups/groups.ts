@@ -59,6 +59,8 @@ export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
  * choice). The limit ends the wait for a group that stops whenever it opens.
  */
 const MAX_REOPENINGS = 100;
+/** How long an inviter whose group was closed waits to catch up with a member before it admits, in ms (our choice). */
+const CATCH_UP_MS = 2_000;
 
 /** The properties and methods of a group's handle that apps can reach through the public `Group` object. */
 const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
@@ -262,7 +264,10 @@ export class Groups {
   }
 
   async #admit(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<GroupWelcome> {
+    const wasClosed = !this.running.handles.some((open) => open.name === name);
     const handle = await this.running.openForFriends(name);
+    // A closed group receives no statements, so this device may have been removed, or lost the right to invite.
+    if (wasClosed) await handle.caughtUp(CATCH_UP_MS);
     const { isOwn = false, by, again = [] } = invite;
     await handle.command((core) => {
       // A device that was removed after the invite was made counts as an earlier user, whose removal ends the invite.

@@ -1,4 +1,5 @@
 /** The newcomer's side of `node.accept`: joins a group by an invite, and picks its local name. */
+import { firstValueFrom } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { isName } from '../../marks/name-validation.ts';
 import { credentialsOf, idOfGroup, versionOf } from '../keys/credentials.ts';
@@ -11,6 +12,8 @@ import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts'
 
 /** The longest that `node.accept` waits for the group's history, in ms. */
 const HISTORY_MS = 5_000;
+/** How long a newcomer whose grant has not arrived waits for the inviter's second answer, in ms (our choice). */
+const RECHECK_MS = 2_000;
 /** How long a returning device waits for the delivery of its earlier goodbye, in ms (our choice). */
 const GOODBYE_WAIT_MS = 20_000;
 
@@ -45,6 +48,7 @@ export class GroupJoiner {
     const isRead = (): boolean => isFirstTime && !this.#hasSiblingIn(handle);
     await handle.joined(HISTORY_MS, isRead);
     if (handle.shell!.members.hasLeft) await this.#return(handle, inviter, isRead);
+    if (!handle.shell!.members.members.has(this.#port.our)) await this.#expectInviterIsMember(handle, inviter);
     if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell!.isCaughtUp)
       await this.#directory.change(handle.name, { isAwaited: undefined });
     this.#running.accepted$.next(handle);
@@ -81,6 +85,23 @@ export class GroupJoiner {
     // the saved group, without asking the inviter for a grant.
     await this.#directory.change(handle.name, { invite: undefined });
     throw goodbyePendingError();
+  }
+
+  /**
+   * Asks the inviter again, after this device's grant has failed to arrive. An inviter who learns of its own removal
+   * drops the grants that the remover had not seen, so this one would never come.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` in that case. After any other outcome the grant may still arrive
+   */
+  async #expectInviterIsMember(handle: AnyHandle, inviter: JoinRoute): Promise<void> {
+    if (handle.shell!.topic.neighbours.length === 0) return;
+    try {
+      await Promise.race([inviter.welcome(), firstValueFrom(handle.after(RECHECK_MS))]);
+    } catch (error) {
+      if ((error as HearsayError).code !== 'HEARSAY_NOT_A_MEMBER') return;
+      // Forget the invite, or a retry with the same link would open the saved group and so seem to succeed.
+      await this.#directory.change(handle.name, { invite: undefined });
+      throw error;
+    }
   }
 
   /** Whether the user has been in the group on another device, whose read marks then apply here. */
