@@ -145,6 +145,8 @@ export interface GroupEvent {
    *   for it, the person is back until somebody removes them again.
    * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
    * - `not-linked`: another device of yours could not be let into this group.
+   * - `not-upgraded`: a device of a `person` has missed the group's upgrade, and this device, which was admitted after
+   *   it, cannot reach that one. A new invite link makes it follow.
    * - `keeper`: a friend who stores messages for the group lost something, or gave something that members did not put
    *   there.
    * - `too-large`: shared data, or what you show in a document, are too large for others.
@@ -165,6 +167,7 @@ export interface GroupEvent {
     | 'removal-undone'
     | 'lost-device'
     | 'not-linked'
+    | 'not-upgraded'
     | 'keeper'
     | 'too-large'
     | 'not-saved'

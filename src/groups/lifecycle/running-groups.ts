@@ -345,7 +345,7 @@ export class RunningGroups {
     const { name } = handle;
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
-    const ending = before && (await loadEnding());
+    const ending = (before ?? group.began) === undefined ? undefined : await loadEnding();
     // The `groups` agent saves nothing while it admits a newcomer, and that admission waits for this method. So
     // awaiting a write of that agent here would deadlock.
     await this.#visits.get(topicOf(group));
@@ -358,6 +358,8 @@ export class RunningGroups {
         before,
         app,
       );
+    if (group.began !== undefined && withPreviousVersions(group).before === undefined)
+      ending!.reportMissedUpgrades(handle);
     if (this.#isClosed) await handle.end();
     else this.#opened.next(handle);
     return handle;

@@ -29,6 +29,8 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
       return `A device that ${person === undefined || found?.me === true ? 'you have' : `${who} has`} lost can still read along. Ask the member who let it in to remove it.`;
     case 'not-linked':
       return 'Another device of yours could not be let in, so it does not get these messages. Its hearsay may need an update.';
+    case 'not-upgraded':
+      return `A device of ${who} has missed the upgrade of this group. If messages do not get through, send a new invite, to be opened on that device.`;
     default:
       return undefined;
   }

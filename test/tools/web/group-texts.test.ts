@@ -14,6 +14,7 @@ test.each<[GroupEvent['name'], PeerId | undefined, RegExp]>([
   ['lost-device', ann, /^A device that you have lost/],
   ['lost-device', undefined, /^A device that you have lost/],
   ['not-linked', undefined, /^Another device of yours/],
+  ['not-upgraded', bob, /^A device of Bob has missed/],
   ['revoked', bob, /messages or a device of Bob/],
   ['removal-undone', bob, /^The member who removed Bob/],
 ])('the event %s about %s is told in words', (name, person, text) => {

@@ -308,3 +308,25 @@ test('a device that has used up its statements upgrades, and then invites, remov
   await startAll(world, ann, bob);
   expect([bob.people, versionsAt(bob)]).toEqual([['Bob: 1', 'Dan: 1'], [3]]);
 });
+
+test('a newcomer is told of a member who has missed the upgrade, and an invite link makes that member follow', async () => {
+  const world = new Timed(2);
+  const [ann, bob, dan] = await world.group('Ann', 'Bob', 'Dan');
+  await stopAll(bob);
+  await done(world, ann.trip.upgrade());
+  const cat = await (await world.device('Cat')).join(ann);
+  await done(world, ann.trip.leave({ successor: cat.id }));
+  await stopAll(ann, dan);
+  await startAll(world, bob);
+  await bob.say('one');
+  await cat.say('two');
+  expect([versionsAt(bob), bob.texts, cat.texts]).toEqual([[2], ['one'], ['two']]);
+  expect([cat.events, dan.events]).toMatchObject([[{ name: 'not-upgraded', person: bob.id }], []]);
+
+  await bob.join(cat);
+  expect([versionsAt(bob), cat.people]).toEqual([[3], ['Bob: 1', 'Cat: 1', 'Dan: 1']]);
+  for (const one of [bob, cat]) expect(one.texts.toSorted()).toEqual(['one', 'two']);
+  await stopAll(cat);
+  await startAll(world, cat);
+  expect(cat.eventNames).toEqual(['not-upgraded']);
+});
