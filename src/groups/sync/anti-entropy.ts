@@ -142,8 +142,10 @@ interface Known {
 interface Neighbour {
   readonly peer: PeerId;
   isMet: boolean;
-  /** 1 while this device's last `hello` awaits the neighbour's, and -1 while the neighbour's awaits this device's. */
+  /** Positive while a `hello` of this device awaits the neighbour's, and -1 while the neighbour's awaits an answer. */
   hellos: number;
+  /** The ticks until this device repeats its `hello`. 0 once it has done so, or has received one. */
+  helloTicks: number;
   /**
    * The version of anti-entropy that the neighbour speaks. It is taken to be 1 until the neighbour announces another.
    */
@@ -176,6 +178,8 @@ interface Asked {
 
 /** The most peers whose messages arrived before they became neighbours (our choice: more than connect at once). */
 const MAX_EARLY = 16;
+/** How many ticks a neighbour's first `hello` may take (our choice: 10 to 15 s, since it may wait for a tick itself). */
+const HELLO_TICKS = 3;
 const ASK_FOR_ALL: SyncMessage = { type: 'want', name: '', summary: { version: SYNC_VERSION } };
 
 export class AntiEntropy {
@@ -257,6 +261,10 @@ export class AntiEntropy {
     const neighbour = this.#neighbour(peer);
     neighbour.isMet = true;
     neighbour.hellos = Math.min(1, neighbour.hellos + 1);
+    this.#sendHello(peer);
+  }
+
+  #sendHello(peer: PeerId): void {
     const tips = this.#port.tipsFor?.(peer) ?? [];
     this.#port.send(peer, {
       type: 'hello',
@@ -264,6 +272,19 @@ export class AntiEntropy {
       status: this.#port.statusFor(peer),
       ...(tips.length > 0 && { tips }),
     });
+  }
+
+  /**
+   * Greets once more the neighbours that have sent no `hello`. After a failed write, this device may have lost a
+   * neighbour's `hello`, and the neighbour then takes the next `hello` from here for the answer to it.
+   */
+  #repeatHellos(): void {
+    for (const neighbour of this.#neighbours.values()) {
+      if (!neighbour.isMet || neighbour.helloTicks === 0 || (neighbour.helloTicks -= 1) > 0) continue;
+      // A slow neighbour answers both. If its second answer were unexpected, the two would greet each other for ever.
+      neighbour.hellos += 1;
+      this.#sendHello(neighbour.peer);
+    }
   }
 
   get #summaries(): Readonly<Record<string, unknown>> {
@@ -338,6 +359,7 @@ export class AntiEntropy {
       this.met(peer);
     }
     this.#toGreet.clear();
+    this.#repeatHellos();
     for (const [name, { peer, untilMs }] of this.#asked) {
       // A deadline that is too far ahead means that the clock was set back, and counts as expired.
       if (nowMs < untilMs && nowMs >= untilMs - TIMEOUT_MS) continue;
@@ -386,6 +408,7 @@ export class AntiEntropy {
       peer,
       isMet: false,
       hellos: 0,
+      helloTicks: HELLO_TICKS,
       version: 1,
       hash: undefined,
       has: new Map(),
@@ -402,6 +425,7 @@ export class AntiEntropy {
   /** Neighbours with equal hashes have equal summaries, so only the first of them is asked for its summaries. */
   #onHello(from: PeerId, neighbour: Neighbour, { hash }: MessageOf<'hello'>, nowMs: number): void {
     neighbour.hellos = Math.max(-1, neighbour.hellos - 1);
+    neighbour.helloTicks = 0;
     // An unexpected second `hello` means that the neighbour has rebuilt its core, as after a failed write, and no
     // longer knows this device's summaries.
     if (neighbour.isMet && neighbour.hellos < 0) this.#toGreet.add(from);
