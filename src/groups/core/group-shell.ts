@@ -30,6 +30,7 @@ import { keeperCode$, loadKeeperCode } from '../keepers/client/keeper-loader.ts'
 import { KeeperAdapter } from '../keepers/client/keeper-adapter.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';
+import { distantMembers, mayBeEclipsed } from './overlay-reach.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import { ReceiptSender } from '../messages/receipt-sender.ts';
 import { APP_VALUES } from './saved-group.ts';
@@ -354,6 +355,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   neighbourUp(peer: PeerId): void {
     this.#runEvent((core) => core.met(peer));
     this.onMet?.(peer);
+    this.#escapeEclipse();
   }
 
   neighbourDown(peer: PeerId): void {
@@ -528,24 +530,26 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       );
     }
     for (const [mark, sealed, isRoutine = false] of published)
-      this.topic.publish(mark, encodePayload(sealed), isRoutine && this.#reachesAll ? 0 : undefined);
+      this.topic.publish(mark, encodePayload(sealed), isRoutine && this.#distant.length === 0 ? 0 : undefined);
     for (const { to, sealed, hasDelta } of unicasts)
       this.topic.unicast(to, SYNC, encodePayload(sealed), (refused) => {
         if (refused === 'unreachable') return this.neighbourDown(to);
         if (refused !== undefined) this.#core.refused(to);
         if (hasDelta) this.#runEvent((core) => core.delivered(to));
       });
+    if (updates.some(({ type }) => type === 'people')) this.#escapeEclipse();
     for (const request of keeperRequests) this.#keepers.perform(request);
     if (this.#core.keepers.needsCode) this.#loadKeepers();
   }
 
-  /** Whether every other member is a neighbour. The spare keys of backups are never online, and do not count. */
-  get #reachesAll(): boolean {
-    const { members } = this;
-    const near = new Set([this.our, ...this.topic.neighbours]);
-    return [...members.members.values()].every(
-      ({ device, isIn }) => !isIn || near.has(device) || members.isSpare(device),
-    );
+  /** The other members that are no neighbours. */
+  get #distant(): readonly PeerId[] {
+    return distantMembers(this.members, this.our, this.topic.neighbours);
+  }
+
+  /** Asks members to become neighbours, if removed devices may be all that connects this device to them. */
+  #escapeEclipse(): void {
+    if (mayBeEclipsed(this.members, this.topic.neighbours)) for (const peer of this.#distant) this.topic.seek(peer);
   }
 
   /** Sends the pending delivery receipts at once. */

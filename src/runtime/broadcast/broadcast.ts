@@ -37,7 +37,7 @@ export interface BroadcastPort {
    * @returns a function that leaves the overlay
    */
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
-  /** Tells the topic's overlay that a connected peer can serve as its contact. See {@link Broadcast.seek}. */
+  /** Tells the topic's overlay that a peer can serve as its contact. See {@link Broadcast.seek}. */
   seek(peer: PeerId): void;
   /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
   scheduleTurn(): void;
@@ -136,7 +136,10 @@ export class Broadcast {
     return [...this.#subscribers.keys()];
   }
 
-  /** Joins the overlay through a connected peer: now, or when that peer opens the topic. */
+  /**
+   * Asks a peer to become a neighbour in the overlay, and dials it if needed. A connected peer that does not have the
+   * topic open asks in turn when it opens it.
+   */
   seek(peer: PeerId): void {
     if (!this.#isClosed && !this.#subscribers.has(peer)) this.#port.seek(peer);
   }

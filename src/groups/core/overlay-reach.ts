@@ -1,0 +1,20 @@
+/** Compares a group's members with this device's neighbours in the group's overlay. Sans-I/O. */
+import type { PeerId } from '../../base/ids.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+
+/** With this many neighbours, HyParView slows its search for more (`ENOUGH_NEIGHBORS` in `neighbor-search.ts`). */
+const ENOUGH_NEIGHBOURS = 3;
+
+/** The other members that are no neighbours. The spare keys of backups are never online, and are left out. */
+export function distantMembers(log: MembershipLog, our: PeerId, neighbours: readonly PeerId[]): readonly PeerId[] {
+  const near = new Set([our, ...neighbours]);
+  return [...log.members.keys()].filter((device) => !near.has(device) && log.isIn(device) && !log.isSpare(device));
+}
+
+/**
+ * Whether so many neighbours are non-members that they could cut this device off from the other members. Removed
+ * devices stay in the overlay, where HyParView takes them for useful neighbours, but they cannot relay anything.
+ */
+export function mayBeEclipsed(log: MembershipLog, neighbours: readonly PeerId[]): boolean {
+  return neighbours.filter((peer) => log.isOutside(peer)).length >= ENOUGH_NEIGHBOURS;
+}
