@@ -113,7 +113,8 @@ export class KeyAccess {
       lineOf(grant).some((one) => this.#announced.has(one) || rules.isWithheld?.(one) === true);
     const devicesOf = (some: readonly EvaluatedGrant[]): Set<PeerId> => new Set(some.map(({ device }) => device));
     this.#readers = devicesOf(open.filter((grant) => !this.#isUndone(grant) && !isAnnounced(grant)));
-    this.suspended = [...devicesOf(open.filter((grant) => this.#isUndone(grant) && !this.#readers.has(grant.device)))];
+    const undone = open.filter((grant) => !grant.isKey && this.#isUndone(grant));
+    this.suspended = [...devicesOf(undone.filter(({ device }) => !this.#readers.has(device)))];
     const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
     const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
     const isAnyoneBack = this.#overruled.length > 0 && rules.hasForeignSecret?.() !== true;
