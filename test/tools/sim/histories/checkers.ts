@@ -8,7 +8,7 @@ import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
 import type { Act, Bar, Violation } from './model.ts';
 import { ROLE_CHECKERS } from './role-checkers.ts';
-import { about, at, differences, labelsOf, membersByGroup, messagesIn, showsAll } from './views.ts';
+import { about, at, differences, labelsOf, membersByGroup, messagesIn, showsAll, untoldIn } from './views.ts';
 import type { World } from './world.ts';
 
 /** Yields what is wrong. */
@@ -342,14 +342,6 @@ function* listedThoughOut(world: World, isAtOnce: boolean): Iterable<string> {
       const back = open.listed.find((device) => model.keepsOut(bar, device));
       if (back !== undefined) yield `${at(open)} lists ${back.label}, despite the ${bar.kind} by ${bar.by.label}`;
     }
-}
-
-/** Devices that are out and can reach no member, since those whom they know are destroyed. */
-function untoldIn(world: World): readonly Open[] {
-  const { model, devices } = world;
-  const isOut = ({ groupModel, device }: Open): boolean => groupModel.bars.some((bar) => model.keepsOut(bar, device));
-  if (!devices.some(({ isGone }) => isGone)) return [];
-  return [...membersByGroup(world)].filter((members) => members.every(isOut)).flat();
 }
 
 /** A device that leaves deletes the group, and all that it knew of it. */

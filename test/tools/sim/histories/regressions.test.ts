@@ -109,6 +109,49 @@ test('two members who only ever knew the founder find each other after she has l
     ['settle', {}],
   ]));
 
+test('two members find each other although removed devices are their only neighbours', () =>
+  expectToHold(100572, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['add', { device: 'Bob2' }],
+    ['handOver', { by: 'Ann2', group: 'trip', whom: 'Bob' }],
+    ['stop', { device: 'Ann' }],
+    ['visit', { device: 'Ann', n: 3 }],
+    ['visit', { device: 'Ann', n: 4 }],
+    ['stop', { device: 'Ann2' }],
+    ['stop', { device: 'Bob' }],
+    ['start', { device: 'Ann' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob2', as: 'trip' }],
+    ['stop', { device: 'Bob2' }],
+    ['stop', { device: 'Ann' }],
+    ['visit', { device: 'Bob', n: 6 }],
+    ['visit', { device: 'Bob2', n: 7 }],
+    ['start', { device: 'Ann' }],
+    ['link', { by: 'Ann', device: 'Ann3' }],
+    ['stop', { device: 'Ann3' }],
+    ['settle', {}],
+    ['stop', { device: 'Bob2' }],
+    ['start', { device: 'Bob2' }],
+    ['stop', { device: 'Ann3' }],
+    ['start', { device: 'Ann3' }],
+    ['stop', { device: 'Bob2' }],
+    ['open', { by: 'Ann3', group: 'home' }],
+    ['stop', { device: 'Bob' }],
+    ['start', { device: 'Bob2' }],
+    ['start', { device: 'Bob' }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Ann2', now: true }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Bob2', now: true }],
+    ['stop', { device: 'Bob2' }],
+    ['start', { device: 'Bob2' }],
+    ['takeTurns', { n: 2200 }],
+    ['settle', { n: 100000 }],
+  ]));
+
 test('a device whose disk was full catches up with a restored one', () =>
   expectToHold(1323, [
     ['add', { device: 'Ann', keeps: true }],
@@ -121,6 +164,27 @@ test('a device whose disk was full catches up with a restored one', () =>
     ['restore', { device: 'Bob4', file: 4 }],
     ['broadcast', { by: 'Bob4', n: 12 }],
     ['settle', {}],
+  ]));
+
+test('a device catches up although a failed write made it lose a neighbour’s hello', () =>
+  expectToHold(101237, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Bob', role: 'reader' }],
+    ['settle', {}],
+    ['setInviters', { by: 'Ann', group: 'trip', whom: 'Bob', inviters: 'admins' }, 40],
+    ['fillDisk', { device: 'Bob' }],
+    ['fillDisk', { device: 'Ann' }, 40],
+    ['rename', { by: 'Bob', name: 'Bob 5' }],
+    ['partition', { island: ['Bob'] }],
+    ['send', { by: 'Ann', group: 'trip', n: 6 }],
+    ['send', { by: 'Ann', group: 'trip', n: 8 }],
+    ['heal', {}],
+    ['handOver', { by: 'Ann', group: 'trip', whom: 'Bob' }, 40],
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Bob', role: 'reader' }],
+    ['settle', { n: 100000 }],
   ]));
 
 test('a device that was removed and linked again can rotate the key', () =>
@@ -450,6 +514,21 @@ test('a revoked backup that can reach nobody breaks no promise', () =>
     ['settle', {}],
   ]));
 
+test('two devices from a revoked backup may share its key once all members are destroyed', () =>
+  expectToHold(100673, [
+    ['add', { device: 'Ann', latest: 3 }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['upgrade', { by: 'Ann', group: 'trip' }, 1000],
+    ['backup', { by: 'Ann', file: 3 }],
+    ['revoke', { by: 'Ann', file: 3 }],
+    ['restore', { device: 'Ann2', file: 3 }],
+    ['settle', {}],
+    ['destroy', { device: 'Ann' }],
+    ['destroy', { device: 'Ann2' }],
+    ['restore', { device: 'Ann3', file: 3 }],
+    ['settle', {}],
+  ]));
+
 test('a handover by a removed device to somebody whom only it has admitted splits the reigns, and nothing else', () =>
   expectToHold(101608, [
     ['add', { device: 'Ann' }],
@@ -473,6 +552,25 @@ test('a handover by a removed device to somebody whom only it has admitted split
     ['handOver', { by: 'Bob2', group: 'trip', whom: 'Ann2' }],
     ['join', { by: 'Bob', group: 'trip', who: 'Ann2' }],
     ['settle', { n: 100000 }],
+  ]));
+
+test('an undone removal of somebody with an open invite link throws no error', () =>
+  expectToHold(101301, [
+    ['add', { device: 'Ann', latest: 3, keeps: true }],
+    ['add', { device: 'Bob', latest: 3, keeps: true }],
+    ['add', { device: 'Cat', latest: 3, keeps: true }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['upgrade', { by: 'Bob', group: 'trip' }],
+    ['join', { by: 'Ann2', group: 'trip', who: 'Cat', anyMember: true }],
+    ['partition', { island: ['Ann', 'Cat', 'Ann2'] }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Bob', now: false }],
+    ['takeOver', { by: 'Bob', group: 'trip' }],
+    ['invite', { by: 'Cat', group: 'trip', link: 12, people: 1, anyMember: true }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Cat', now: true }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob', as: 'trip', anyMember: true }],
+    ['handOver', { by: 'Bob', group: 'trip', whom: 'Ann' }],
   ]));
 
 test('a key rotation beside the followers of another owner breaks no invariant', () =>

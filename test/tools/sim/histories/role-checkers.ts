@@ -1,7 +1,7 @@
 /** The checkers of what only groups of protocol v3 promise. */
 import type { Checker } from './checkers.ts';
 import type { Open } from './device.ts';
-import { about, at, differences, labelsOf, membersByGroup, messagesIn } from './views.ts';
+import { about, at, differences, labelsOf, membersByGroup, messagesIn, untoldIn } from './views.ts';
 import type { World } from './world.ts';
 
 const membersOf = ({ opens }: World): readonly Open[] => opens.filter(({ isMember, hasRoles }) => isMember && hasRoles);
@@ -67,7 +67,8 @@ export const ROLE_CHECKERS = {
     promise: 'The disk of a device that was removed or has left lacks a part of the current group key',
     *settled(world) {
       const { model, devices } = world;
-      for (const open of membersOf(world).filter(({ groupModel }) => !groupModel.isAbandoned))
+      const untold = untoldIn(world);
+      for (const open of membersOf(world).filter((one) => !one.groupModel.isAbandoned && !untold.includes(one)))
         for (const bar of open.groupModel.bars)
           for (const device of devices.filter((one) => model.keepsOut(bar, one) && bar.listed.includes(one)))
             if (open.secrets.every((secret) => device.disk.has(secret)))

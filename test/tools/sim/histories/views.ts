@@ -39,6 +39,14 @@ export function membersByGroup({ opens, devices, model }: World): Iterable<reado
   return all;
 }
 
+/** Devices that are out and can reach no member, since those whom they know are destroyed. */
+export function untoldIn(world: World): readonly Open[] {
+  const { model, devices } = world;
+  const isOut = ({ groupModel, device }: Open): boolean => groupModel.bars.some((bar) => model.keepsOut(bar, device));
+  if (!devices.some(({ isGone }) => isGone)) return [];
+  return [...membersByGroup(world)].filter((members) => members.every(isOut)).flat();
+}
+
 export function* differences([first, ...others]: readonly Open[], viewOf: (open: Open) => string): Iterable<string> {
   for (const other of others)
     if (viewOf(other) !== viewOf(first!))
