@@ -1,4 +1,7 @@
-/** Combines the pals agent and `node.me` into the `Trust` that agents read: blocks, labels and persons. */
+/**
+ * Combines the pals agent and `node.me` into the `Trust` interface, by which agents learn which peers the user has
+ * blocked or labelled, and which person a device belongs to.
+ */
 import type { Trust } from '../base/agent.ts';
 import { APP_TRUST, ME } from '../groups/devices/me-agent.ts';
 import type { MeHandle } from '../groups/devices/me-handle.ts';
