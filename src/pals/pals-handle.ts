@@ -32,7 +32,10 @@ export interface BlockChange {
 export interface PeopleLookup {
   /** All devices of the person who owns `peer`, according to that person's signed statements. */
   devicesOf(peer: PeerId): readonly PeerId[];
-  /** The remaining devices of a friend who has removed their first device, whose id still identifies the person. */
+  /**
+   * A person's id is the id of their first device. If a friend has removed that device, this returns the friend's
+   * remaining devices.
+   */
   heirsOf?(person: PeerId): readonly PeerId[];
   /** Whether `peer` is another of the user's own devices. */
   isOurs(peer: PeerId): boolean;
@@ -137,7 +140,8 @@ export class PalsHandle {
   }
 
   /**
-   * Ends the block of a person. Signed messages that were dropped meanwhile do not come again.
+   * Ends the block of a person. Messages signed by that person that the node dropped during the block are not delivered
+   * afterwards.
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
   async unblock(peer: PeerId): Promise<void> {

@@ -30,7 +30,7 @@ export interface Hello {
   readonly incarnation: string;
   /** The last `hey` or `bye` that the sender made to the receiver. */
   readonly mine: Gesture | null;
-  /** The timestamp (`seq`) of the last `hey` or `bye` that the sender of this `Hello` has got from its receiver. */
+  /** The timestamp (`seq`) of the last `hey` or `bye` that this `Hello`'s sender has received from the other peer. */
   readonly held: number | null;
 }
 

@@ -6,7 +6,10 @@ import type { PalRecord } from './types.ts';
 /** A read-only view of the friend graph. All arrays are sorted. */
 export type Friends = Pick<PalTable, 'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'labelsOf' | 'lists' | 'receipts'>;
 
-/** The table holds at most this many device records for each person that its limit allows (our choice). */
+/**
+ * The table of pals is limited to a number of people, but has one record for each device. So the records are bounded
+ * too, at this many times the limit on people (our choice).
+ */
 const DEVICES_EACH = 4;
 
 export class PalTable {
@@ -85,8 +88,9 @@ export class PalTable {
   }
 
   /**
-   * Ensures that the table has room for a record of `peer`. At `bound` people, evicts the least recently active peer
+   * Ensures that the table has room for a record of `peer`. If the table is full, evicts the least recently active peer
    * with no friendship in either direction.
+   * @param bound the number of people at which the table counts as full
    * @returns whether the peer fits, and the evicted peer
    */
   makeRoom(peer: PeerId, bound: number, nowMs: number): { readonly ok: boolean; readonly forgotten?: PeerId } {

@@ -121,8 +121,8 @@ export class PalsCore {
     if (from === this.#options.self) return this.#refuse('self');
     const wasReset = this.#wasReset(from, incarnation);
     if (wasReset) this.#onReset(from);
-    // `mine` is the peer's last `hey` or `bye`. If it is refused, the peer is not told here, but learns the reason when
-    // it retransmits that gesture on its own.
+    // The `Hello` repeats the peer's last `hey` or `bye`, in its field `mine`. If this node refuses that message, it
+    // does not say so here: the peer learns the reason when it retransmits the `hey` or `bye` separately.
     if (mine !== null) this.#accept(from, { ...mine, incarnation }, false);
     if (this.#table.has(from) && this.#table.of(from).incarnation !== incarnation)
       this.#table.put(from, { ...this.#table.of(from), incarnation });
@@ -194,8 +194,8 @@ export class PalsCore {
   }
 
   /**
-   * Stores a peer's `hey` or `bye` (it added or dropped this node), or returns why it is refused. `isReset`: the peer
-   * has lost its data, so the one stored from it before is ignored.
+   * Stores a peer's `hey` (it added this node) or `bye` (it dropped this node), or returns why the message is refused.
+   * @param isReset the peer has lost its data, so the message is not compared with the peer's previous one
    */
   #accept(from: PeerId, { kind, seq, incarnation }: SentGesture, isReset: boolean): GestureRefusal | undefined {
     if (from === this.#options.self) return 'self';
@@ -270,8 +270,9 @@ export class PalsCore {
   }
 
   /**
-   * Whether the table has room for a record of `peer`. At `bound` people, evicts the least recently active peer with no
-   * friendship in either direction.
+   * Whether the table has room for a record of `peer`. If the table is full, evicts the least recently active peer with
+   * no friendship in either direction.
+   * @param bound the number of people at which the table counts as full
    */
   #makeRoom(peer: PeerId, bound: number): boolean {
     const { ok, forgotten } = this.#table.makeRoom(peer, bound, this.#nowMs);
