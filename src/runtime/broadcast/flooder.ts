@@ -55,7 +55,10 @@ export interface FlooderPort {
    * @returns for each message, whether it may be forwarded; `undefined` if its body does not match its id
    */
   readAll?(arrivals: readonly ReceivedRecord[], from: PeerId): readonly (boolean | undefined)[];
-  /** Receives the content of a neighbour's Receipt. Without this callback, neighbours send no Receipts. */
+  /**
+   * Receives the content of a neighbour's Receipt. If this callback is absent, this node does not tell its neighbours
+   * that it reads Receipts, so they send none.
+   */
   readReceipt?(from: PeerId, content: Uint8Array): void;
   /**
    * Sends a frame to a subscriber.
@@ -84,8 +87,9 @@ interface Message {
   /** The peers that have the message or were offered it, and so need no further Offer. */
   readonly at: Set<PeerId>;
   /**
-   * Only for this node's own messages: the neighbours that confirmed the message with an undelayed Receipt. Once all
-   * have, this node tells them so in a Delivered record, and they need not offer the message to each other.
+   * Only for this node's own messages: the neighbours that confirmed the message with a Receipt that they sent at once,
+   * as they do in a quiet topic. Once all have, this node tells them so in a Delivered record, and they need not offer
+   * the message to each other.
    */
   confirmed?: Set<PeerId>;
 }
@@ -173,7 +177,10 @@ const MAX_LAZY: number = MAX_RECORDS / 4;
  * that it can cancel).
  */
 export const RECEIPT_MS = 500;
-/** Flag in the hops byte of an Ack: its sender needs no Acks. The durable exchange needs them, and ignores the byte. */
+/**
+ * A flag of an Ack, in the header byte that other records use for hops: the Ack's sender does not need its own messages
+ * to be acknowledged. Only the in-memory flooder uses this flag. The durable exchange always needs Acks.
+ */
 const NO_ACKS = 1;
 /** How long a Want may go unanswered before the next offering peer is asked (our choice). */
 const WANT_TIMEOUT_MS = 2_000;
@@ -231,7 +238,8 @@ export class Flooder {
       knowsNoAcks: false,
     });
     if (!isSubscribedTo) for (const { linkedAuthors } of this.#neighbours.values()) linkedAuthors.delete(peer);
-    // An outstanding Want may have gone to this peer, so all of them time out now.
+    // An unanswered Want may have gone to this peer, whose subscription has just changed. So expire all Wants now: each
+    // missing message is then requested from the next peer that offered it.
     for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
     this.#forgetIfUnused(peer);
   }
@@ -414,7 +422,10 @@ export class Flooder {
     if (!isSubscriber && !isSubscribedTo) this.#neighbours.delete(peer);
   }
 
-  /** Handles the reply to a Want that the peer no longer has the message: the next offering peer is asked at once. */
+  /**
+   * Handles a peer's reply that it no longer has a message which this node requested. The next peer that offered the
+   * message is asked at once.
+   */
   #gone(id: string): void {
     const wanted = this.#wanted.get(id);
     if (wanted !== undefined) wanted.untilMs = 0;
@@ -510,8 +521,8 @@ export class Flooder {
   }
 
   /**
-   * Sends Wants and an Ack. The Ack is held back while a message that this peer offered is still missing, because the
-   * peer would not serve an acknowledged Offer.
+   * Sends Wants and an Ack. The Ack is held back while a message that this peer offered is still missing, because a
+   * peer need not answer a Want once its Offer has been acknowledged.
    */
   #reply(to: PeerId, neighbour: Neighbour, nowMs: number): void {
     for (const id of neighbour.wants.splice(0)) {

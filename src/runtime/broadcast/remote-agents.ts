@@ -11,8 +11,8 @@ export interface RemoteAgents {
    */
   disconnect(peer: PeerId, reason: string): void;
   /**
-   * Submits the peers' watches that this node refused earlier to the agent or broadcast again, since it may accept them
-   * now. `paths` and `peer` narrow the selection; the default is all.
+   * Retries the watches from peers that this node's agent or broadcast refused earlier, since it may accept them now.
+   * By default all are retried; `paths` and `peer` narrow the selection.
    */
   reconsider(topic: string, paths?: readonly string[], peer?: PeerId): void;
   /** Sends a poke to a peer, and calls `answer` exactly once. */
@@ -37,7 +37,10 @@ export interface Watcher {
    * @throws RangeError for a frame that violates the wire protocol
    */
   rumors(frame: Uint8Array): void;
-  /** The link went down. The peer acknowledges the watch again on the next link. */
+  /**
+   * The link to the watched peer went down. The subscription outlives the link: `acked` is called again on the next
+   * one.
+   */
   lost(): void;
   kicked(reason: string): void;
 }

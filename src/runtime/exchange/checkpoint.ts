@@ -87,7 +87,7 @@ export function decodeCheckpoint(bytes: Uint8Array, maxCapacity: number): Checkp
 }
 
 /**
- * Whether a position lies in one of the spans, by binary search.
+ * Whether a journal position lies in one of the byte ranges `spans`, by binary search.
  * @param spans sorted by position
  */
 export function isWithin(spans: readonly Span[], position: number): boolean {

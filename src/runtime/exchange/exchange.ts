@@ -48,7 +48,10 @@ import {
 export interface RelayTerms {
   /** The delay before the rumor may leave this node: 0 for none, `Infinity` for never. */
   readonly delayMs: number;
-  /** The minimum number of hops that the rumor has left at this node, however few it arrived with. Usually 0. */
+  /**
+   * The minimum number of hops that the rumor has left at this node, however few it arrived with. Usually 0. It is 1
+   * for a rumor that this node holds for proxy passing, since its subscribers may get that rumor from nobody else.
+   */
   readonly leastReach: number;
 }
 
@@ -91,7 +94,7 @@ export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
   missed(from: Peer, count: number): void;
   /** The topic's bounded log evicted a rumor before the app had received it. */
   lagged(): void;
-  /** The peer has offered too many rumors that have not arrived yet. The callee must close the link to the peer. */
+  /** The peer has offered too many rumors that have not arrived yet. This callback must close the link to the peer. */
   tooManyOffers(from: Peer): void;
 }
 
@@ -126,7 +129,7 @@ const writer = new RumorFrameWriter();
 export class Exchange<Rumor extends RelayTerms> {
   /** The most hops that a received rumor may have left at this node, 0 to 14. A higher hop count is lowered to this. */
   maxRelayHops = 14;
-  /** While true, no rumor is sent to any peer. */
+  /** While true, no rumor is sent to any peer. The gossip config `hops: 0` sets this flag. */
   isSilent = false;
   /** Hides who sent each rumor: while true, the journal does not record the sender, and RAM forgets it in minutes. */
   isDiscreet = false;
@@ -158,8 +161,9 @@ export class Exchange<Rumor extends RelayTerms> {
   /** The time from which each delayed rumor may be sent to peers, by rumor number. */
   readonly #delayed = new Map<number, number>();
   /**
-   * Progress of erasing from RAM which peer sent each rumor, while the node hides senders ({@link isDiscreet}). The
-   * rumors up to number `#forgotten` are done. Those up to `#nextForgotten` follow at the time `#forgetAtMs`.
+   * While the node hides senders ({@link isDiscreet}), it periodically erases from RAM which peer sent each rumor. The
+   * senders of the rumors up to number `#forgotten` are erased already. The next pass runs at `#forgetAtMs`, and covers
+   * the rumors up to number `#nextForgotten`.
    */
   #forgotten = 0;
   #nextForgotten = 0;
@@ -302,7 +306,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#sender.start(to, nowMs, greetedTo);
   }
 
-  /** Stops retaining rumors for a peer that may no longer subscribe. */
+  /** Stops retaining rumors for a peer while it is offline, because it was kicked or is no longer a pal. */
   endDurableSubscription(to: Peer): void {
     if (to.isDurable) this.#log.entries.cursor(to.id, to.column, -1);
     to.isDurable = false;
@@ -463,8 +467,9 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Notes that the journal entries from {@link record} are on disk, so their rumors may be forwarded and acknowledged.
-   * @param position where they begin in the journal
+   * Notes that the journal entries which {@link record} last returned are on disk, so their rumors may be forwarded and
+   * acknowledged.
+   * @param position where the entries begin in the journal
    */
   wrote(position: number): void {
     this.#log.wrote(position);
@@ -480,7 +485,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Begins the next write to the journal with a checkpoint of the rumor table, unless entries wait for the disk.
+   * Adds a checkpoint of the rumor table to the journal. A checkpoint must be the first entry of a write, so none is
+   * added while other entries wait for the disk.
    * @param leastRumors skip the checkpoint if fewer rumors than this were written since the last one
    * @param maxBytes skip the checkpoint if it would be larger than this
    * @returns whether a checkpoint was added
@@ -490,8 +496,9 @@ export class Exchange<Rumor extends RelayTerms> {
     if (log.sinceCheckpoint < leastRumors || this.hasUnwritten || checkpointBytes(this.#rumors.capacity) > maxBytes)
       return false;
     log.checkpoint(this.#peers.columns);
-    // Write each pal's starting cursor before its current one: recovery takes the first cursor entry that it finds for
-    // a pal as the rumor number at which that pal's subscription began.
+    // Recovery takes a pal's first cursor entry after the checkpoint as the rumor number at which that pal's
+    // subscription began. So write that number (`since`) as a cursor entry first, and the pal's current cursor after
+    // it.
     for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
       if (isOwed) log.entries.cursor(id, column, since);
     this.newFile();
@@ -499,7 +506,10 @@ export class Exchange<Rumor extends RelayTerms> {
     return true;
   }
 
-  /** Marks all cursors as unsaved, because each new file of the journal has to repeat them. */
+  /**
+   * Marks all pals' cursors as unsaved, so that they are written to the journal again. This is needed at a checkpoint
+   * and before a truncation of the journal, after which recovery no longer reads the earlier cursor entries.
+   */
   newFile(): void {
     for (const peer of this.#peers.all()) peer.savedCursor = -Infinity;
   }
@@ -552,7 +562,10 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#log.loaded(number, record);
   }
 
-  /** Advances the app's cursor, once the app has finished a rumor for which `ExchangeIo.deliver` returned `false`. */
+  /**
+   * Advances the app's cursor past a rumor that the app handled asynchronously. Call it once the app is done, whenever
+   * `ExchangeIo.deliver` has returned `false`.
+   */
   handled(): void {
     this.#handed = this.#delivering;
     this.#delivering = 0;
@@ -682,8 +695,8 @@ export class Exchange<Rumor extends RelayTerms> {
       this.#nowMs,
     );
     this.#rumors.unread[slot] = rumor;
-    // This node had to request the rumor, so other peers may already have it. Mark it as delayed, even by 0 ms, because
-    // a delayed rumor is offered to peers instead of pushed in full.
+    // If this node had to request the rumor, its own subscribers may already have it, so they should get an Offer
+    // instead of the whole rumor. Delayed rumors are sent that way, so the rumor is marked as delayed, if only by 0 ms.
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;
@@ -725,7 +738,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /**
    * Releases the rumors that proxy passing delayed, once their delay is over. This node's own rumors and forwarded ones
-   * are both sent as if the peers had missed them, so that the way of sending does not reveal the author.
+   * are both announced with an Offer first, unless they are tiny, so the way of sending does not reveal the author.
    * @returns the time of the next release, in ms since 1970
    */
   #release(): number {
@@ -776,8 +789,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Validates a rumor again whose parsed form is not in RAM, as after a restart.
-   * @returns `undefined` while it is being loaded from the journal, `null` if it is gone or invalid
+   * Reloads and validates a rumor of the topic's log whose parsed form is not in RAM, for example after a restart.
+   * @returns `undefined` while the rumor is being loaded from the journal, `null` if it is gone or invalid
    */
   #readAgain(slot: number): Rumor | null | undefined {
     const found = this.#log.read(slot);

@@ -55,7 +55,7 @@ const FIRST_BUFFER_BYTES = 4 * 1024;
 const BUFFER_BYTES = 256 * 1024;
 const NOTHING = new Uint8Array(0);
 
-/** The encoded journal entries of one turn (a part), or one encoded rumor among them. */
+/** A view of encoded journal entries: those of one turn, or a single rumor's entry. */
 type Part = Uint8Array<ArrayBuffer>;
 
 export class JournalEntries {
@@ -66,8 +66,8 @@ export class JournalEntries {
   /** Full buffers that wait to be written. */
   #full: Part[] = [];
   /**
-   * The total size of all entries before those that are being collected for the next write. Byte positions count from
-   * the first entry that this object encoded.
+   * The total size of all entries that this object has encoded, except those still being collected in the current
+   * buffer.
    */
   #before = 0;
 
@@ -227,7 +227,10 @@ export interface EntryReader {
   rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;
   /** Reports a rumor that was cancelled before it reached the disk. Its number in the topic's log stays unused. */
   skipped(): void;
-  /** Gives the next rumor's number, its arrival time in seconds, and whether the topic was open to everybody then. */
+  /**
+   * Receives a Number entry, which states the next rumor's number in the topic's log, its arrival time in seconds, and
+   * whether the topic was open to everybody then.
+   */
   number(number: number, second: number, isPublic: boolean): void;
   /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */
   extended(record: Uint8Array, reach: number): void;

@@ -11,8 +11,8 @@ import { ACK_AT, ACK_DELAY_MS, ID_AT, keyOf } from './wire.ts';
  */
 const WINDOW = 2_048;
 /**
- * The hard bound on unacknowledged records. It exceeds the window, because the reply to a Want must fit even when
- * Offers fill the window.
+ * The hard bound on unacknowledged records to one peer. It exceeds the flow-control window, because the reply to a Want
+ * must fit even when Offers fill that window.
  */
 export const MAX_IN_FLIGHT: number = 2 * WINDOW;
 /** The initial capacity of the ring of unacknowledged records. It doubles as needed. */
@@ -94,8 +94,8 @@ export class Peer {
   /** The rumors with which the app greets this new subscriber (first answers), until the window has room for them. */
   readonly answers: FirstAnswer[] = [];
   /**
-   * The total size of the rumors that the app addressed to this new subscriber alone ({@link FirstAnswer}), and that
-   * wait to be sent or that the peer may still request.
+   * The app can greet a new subscriber with rumors for that subscriber alone ({@link FirstAnswer}). This is the total
+   * size of such rumors in memory for this peer: those not sent yet, and those that were offered and may be requested.
    */
   answerBytes = 0;
   /**
@@ -108,14 +108,17 @@ export class Peer {
   // The state for receiving from the peer. Sequence numbers count from the start of this node's subscription.
   received = 0;
   /**
-   * How many Rumors and Offers had arrived from the peer when the last write to the journal began. `written` is that
-   * count for the last write that completed, and so the most that may be acknowledged.
+   * `recorded` is how many Rumors and Offers had arrived from the peer when the last write to the journal began. It is
+   * copied to `written` when that write completes. Only `written` records are on disk, and so may be acknowledged.
    */
   recorded = 0;
   written = 0;
   #acknowledged = 0;
   ackDueMs: number = Infinity;
-  /** The Ack for records up to this count is not delayed, because the peer waits for it. */
+  /**
+   * The records received from the peer up to this sequence number are acknowledged without the usual delay, because the
+   * peer is waiting for that Ack.
+   */
   #urgentTo = 0;
   /**
    * The peer's offers of rumors that this node is still missing. `#openSequences` has the sequence number of each. The
@@ -148,7 +151,7 @@ export class Peer {
     return this.sent - this.acked < MAX_IN_FLIGHT && !this.isStalled;
   }
 
-  /** Whether the cursor has moved far enough to be saved. */
+  /** Whether a pal's cursor is far enough ahead of its last saved value to be written to the journal again. */
   hasMoved(cursor: number): boolean {
     return this.isDurable && cursor >= this.savedCursor + SAVE_CURSOR_AT;
   }
@@ -190,6 +193,7 @@ export class Peer {
    * Gives an outgoing Rumor or Offer the next sequence number, and remembers it until the peer acknowledges it.
    * @param number the rumor's number in the topic's log; 0 for a rumor that is not sent from that log, such as one that
    *   the app addressed to this subscriber alone
+   * @param told the hop count with which the rumor is sent, plus 1
    */
   addInFlight(number: number, told: number): void {
     if (this.sent - this.acked === this.#told.length) this.#grow();
@@ -200,8 +204,8 @@ export class Peer {
   }
 
   /**
-   * Retains a rumor that the app addressed to this new subscriber alone, and that is offered under the next sequence
-   * number, so that a Want for it can be served.
+   * Retains a rumor with which the app greets this new subscriber alone, so that a Want for it can be answered. Call
+   * this just before the rumor's Offer takes its sequence number.
    */
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);
@@ -230,7 +234,7 @@ export class Peer {
     }
   }
 
-  /** The number of the rumor in an unacknowledged record. */
+  /** The log number of the rumor in the unacknowledged Rumor or Offer that was sent with this sequence number. */
   numberAt(sequence: number): number {
     return this.#numbers[sequence % this.#numbers.length]!;
   }
@@ -256,8 +260,9 @@ export class Peer {
   }
 
   /**
-   * Notes that the last received record offers a missing rumor, which holds back the Ack.
-   * @throws RangeError when the peer exceeds {@link MAX_IN_FLIGHT} open offers
+   * Notes that the last received record is an Offer of a rumor that this node is missing. The cumulative Ack stops
+   * before that Offer while the rumor is still wanted.
+   * @throws RangeError when the peer has more than {@link MAX_IN_FLIGHT} such Offers outstanding
    */
   wait(wanted: OpenOffer): void {
     if (this.#open.length >= MAX_IN_FLIGHT) throw new RangeError('more offers than the window has places');
@@ -266,7 +271,7 @@ export class Peer {
   }
 
   /**
-   * Decides on a delayed, cumulative Ack.
+   * Decides whether to send the peer a cumulative Ack now, or to delay it so that it covers more records.
    * @param written the number of the newest rumor on disk
    * @param isFree another frame is leaving, on which the Ack can piggyback
    * @returns the record count to acknowledge now; `undefined` if the Ack can wait

@@ -40,7 +40,7 @@ export interface LogPort {
 /** One write to the journal. */
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  /** The total size of the entries that {@link JournalEntries} had encoded before those of this write. */
+  /** The byte offset of this write's first entry, counted over all entries that {@link JournalEntries} has encoded. */
   readonly from: number;
   readonly numbers: readonly number[];
   /** The number of the newest rumor that the write covers. */
@@ -71,15 +71,15 @@ export class RumorLog<Rumor> {
   /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
   sinceCheckpoint = 0;
   /**
-   * An upper bound on the peer indexes (columns of the rumor table) that recovered rumors name as their senders. The
-   * end of recovery checks only these indexes for peers that are no longer known.
+   * The rumor table stores each rumor's sender as a peer index (a column). All indexes in recovered rumors are below
+   * this bound, so the end of recovery has to check only that many for peers that are no longer known.
    */
   restoredColumns = 0;
   /** The bytes of this topic's entries in the journal: those that recovery read or skipped, and those written since. */
   #offset = 0;
   /**
-   * The number of the newest rumor that was written to the journal while the node hid who sent its rumors. A checkpoint
-   * must also hide the senders and the exact arrival times of the rumors up to this number.
+   * The number of the newest rumor that was written to the journal in discreet mode, which hides a rumor's sender and
+   * exact arrival time. A checkpoint must hide both as well, for all rumors up to this number.
    */
   #discreetTo = 0;
   #isPublic = false;
@@ -254,8 +254,8 @@ export class RumorLog<Rumor> {
 
   /**
    * Begins the next write to the journal with a checkpoint of the rumor table.
-   * @param columns the number of peer indexes (columns of the table) in use, by which the table names the rumors'
-   *   senders
+   * @param columns how many peer indexes (columns of the table) are in use. The table stores each rumor's sender as
+   *   such an index
    */
   checkpoint(columns: number): void {
     assert(this.entries.isEmpty && !this.isWriting, 'a checkpoint holds only rumors that are on disk');
@@ -272,11 +272,11 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Loads the rumor table from the checkpoint at the start of a part (one turn's journal entries), without the rumors
-   * that the journal no longer has.
-   * @param offset the total size of the parts before this one
-   * @param spans the locations of all parts
-   * @returns `false` if the checkpoint does not fit this log. Then nothing has changed
+   * Loads the rumor table from a checkpoint, without the rumors that the journal no longer has.
+   * @param part the journal entries of one turn, of which the first is the checkpoint
+   * @param offset the total size of this topic's journal entries before `part`
+   * @param spans the byte ranges of the journal that hold this topic's entries
+   * @returns `false` if the checkpoint is malformed, or its table is too large for this log. Then nothing has changed
    */
   resume(part: Uint8Array, offset: number, spans: readonly Span[]): boolean {
     const checkpoint = decodeCheckpoint(checkpointIn(part), this.#config.maxRumors);

@@ -27,7 +27,7 @@ export interface SenderConfig {
   readonly maxAnswerBytes: number;
 }
 
-/** The sender's callbacks. Frames are valid only until the call returns. */
+/** The callbacks of {@link RumorSender}. Frames are valid only until the call returns. */
 export interface SenderPort {
   /**
    * Sends a frame to a subscriber.
@@ -79,13 +79,13 @@ export class RumorSender {
   /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
   /**
-   * The number of the newest rumor that was on disk during the last completed turn of sending to any subscriber. No
-   * newer rumor has left this node yet.
+   * No rumor with a higher number has left this node yet. This is the newest rumor that was on disk in the last
+   * completed turn in which this node sent to any subscriber.
    */
   #known = 0;
   /**
-   * The number of the newest rumor on disk when this node last sent to a subscriber. It is copied to `#known` only at
-   * the end of the turn, so that all subscribers of one turn are treated alike.
+   * The next value of `#known`, the highest rumor number that may have left this node. `#known` is updated only at the
+   * end of the turn, so that a rumor counts as unsent for all subscribers of that turn, and not just for the first.
    */
   #knownNow = 0;
   readonly #log: RumorLog<unknown>;
@@ -128,9 +128,9 @@ export class RumorSender {
   }
 
   /**
-   * The initial cursor of a subscriber for which no cursor was retained. On a topic that anybody may subscribe to, the
-   * cursor lies before the recent rumors, so that they are sent again: perhaps no peer was there to receive them, or
-   * the only subscriber left before it forwarded them.
+   * The initial cursor of a subscriber that has no saved one. On a topic that anybody may subscribe to, the cursor lies
+   * before the recent rumors, so that the subscriber receives those too. They may not have spread yet: perhaps this
+   * node had no subscriber when they arrived, or its only subscriber left before forwarding them.
    */
   #beforeRecent(nowMs: number): number {
     const { last, capacity, seconds, sizes } = this.#rumors;
@@ -245,8 +245,8 @@ export class RumorSender {
   }
 
   /**
-   * Serves a Want for a rumor that is not served from the topic's log. Sends the rumor if the app addressed it to this
-   * new subscriber alone. Otherwise sends a Rumor record without a body, which says that this node no longer has it.
+   * Answers a Want that the topic's log cannot serve. If the requested rumor is one with which the app greeted this new
+   * subscriber alone, sends it. Otherwise sends a Rumor record without a body, which says that the rumor is gone.
    */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {
     const answer = to.offeredAnswer(id);
@@ -302,8 +302,8 @@ export class RumorSender {
   }
 
   /**
-   * Queues a subscriber's Want. The topic's log serves only a rumor whose Offer to this peer is unacknowledged: any
-   * other rumor is not meant for the peer, or the peer has it already.
+   * Queues a subscriber's Want. A rumor is sent from the topic's log only if it was offered to this peer, and that
+   * Offer is still unacknowledged. Any other rumor in the log is not meant for the peer, or the peer has it already.
    */
   #onWant(from: Peer, record: RumorFrameReader): void {
     if (from.asked.length + from.askedIds.length >= MAX_IN_FLIGHT)

@@ -17,7 +17,7 @@ const WORDS = HALF_ID_BYTES / 4;
 /** The initial room of the table: for this many rumors, and for `FIRST_WIDTH` peers. Both double as needed. */
 const FIRST_CAPACITY = 64;
 const FIRST_WIDTH = 8;
-/** The highest value of four bits, and their mask. */
+/** The mask of a byte's low four bits, and the highest hop count that fits in them. The table packs two in a byte. */
 const NIBBLE = 15;
 
 /** Two secret odd multipliers of the id hash. They prevent hash flooding with crafted ids. */
@@ -167,8 +167,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Ends recovery, and rebuilds the list of rumors that are retained past their turn for eviction.
-   * @param last numbers up to this one were used
+   * Ends recovery, and rebuilds the list of old rumors that were due for eviction but were retained for a pal.
+   * @param last all rumor numbers up to this one were used
    */
   restored(last: number): void {
     this.last = Math.max(this.last, last);
@@ -182,8 +182,9 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Copies the table for a checkpoint, as a replay of the journal would rebuild it: delays of proxy passing are
-   * dropped, rumors that the app refused have no hops left, and free slots are blank.
+   * Copies the table for a checkpoint. The copy must equal the table that a replay of the journal would build. So in
+   * the copy no rumor is delayed by proxy passing, rumors that the app refused have no hops left, and free slots are
+   * blank.
    */
   image(): TableImage {
     const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
@@ -214,8 +215,8 @@ export class RumorTable<Rumor> {
    */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // Rumors are first retained in ascending order, so one that is not newer than the last in the list is listed
-    // already.
+    // The list of retained rumors is ascending, and a rumor can be retained again on each lap of the ring buffer. If
+    // its number is not above the list's last one, it is listed already.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
@@ -294,13 +295,19 @@ export class RumorTable<Rumor> {
     return known >> 4 === (known & NIBBLE);
   }
 
-  /** Notes that a Rumor or an Offer was sent to the peer. */
+  /**
+   * Notes that a Rumor or an Offer was sent to the peer.
+   * @param told the hop count with which it was sent, plus 1
+   */
   markInFlight(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;
     this.#known[at] = (this.#known[at]! & 0xf0) | told;
   }
 
-  /** Notes that the rumor is on the peer's disk. */
+  /**
+   * Notes that the rumor is on the peer's disk.
+   * @param told the hops that the rumor has left at the peer, plus 1
+   */
   settle(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;
     const known = this.#known[at]!;

@@ -15,8 +15,8 @@ import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 
 /**
- * A peer is checked each time it has sent this many records. To count as a spammer, a peer must also have sent this
- * many rumors that the app refused (our choice).
+ * A peer is checked for spam each time it has sent this many Rumors and Offers. This is also the least number of its
+ * rumors that the app must have refused before the peer counts as a spammer for that reason (our choice).
  */
 const SAMPLE_RECORDS = 64;
 /**
@@ -30,9 +30,9 @@ const LOOK_BACK = 1_024;
  */
 const COMMON = 8;
 /**
- * The sample size of the check for a peer that repeats itself. Of this many Rumors and Offers from a peer, one in eight
- * must be for a rumor that is new from that peer, or the peer counts as a spammer. A correct peer needs up to four for
- * one rumor: an Offer, the Rumor, and further Offers with more hops.
+ * The sample size of the check for a peer that repeats itself. A peer counts as a spammer if, among this many of its
+ * Rumors and Offers, fewer than one in eight concern a rumor that it has not sent before. A correct peer needs at most
+ * four records for one rumor: an Offer, the Rumor, and further Offers with more hops.
  */
 const REPEATS = 1_024;
 const NEWS_SHARE = 1 / 8;
@@ -41,8 +41,9 @@ const MAX_REFUSED = 8;
 
 interface PeerSample {
   /**
-   * How many Rumors and Offers the peer had sent at the last check for spam. `countedFrom` is that count at the last of
-   * the rarer checks for repetition, and `brought` is how many distinct rumors the peer had sent by then.
+   * `received` is how many Rumors and Offers the peer had sent at the last check for spam. The other two fields are the
+   * baseline of the less frequent check for a peer that repeats itself: when that check last ran, the peer had sent
+   * `countedFrom` Rumors and Offers, for `brought` distinct rumors.
    */
   received: number;
   countedFrom: number;
@@ -54,9 +55,9 @@ export class SpamDetector {
   readonly #peers: TopicPeers;
   readonly #samples = new WeakMap<Peer, PeerSample>();
   /**
-   * For each peer that was recently judged a spammer, the rumors from it that the app refused, by their numbers in the
-   * topic's log. A second peer that sends the same rumors suggests that the app is outdated, and by then the exchange
-   * may have forgotten the first peer.
+   * For each peer that was recently judged a spammer, the log numbers of its rumors that the app refused. If a second
+   * peer later sends the same rumors, this node's app is probably outdated. The numbers are stored here because the
+   * exchange may have forgotten the first peer by then.
    */
   readonly #refused = new Map<string, ReadonlySet<number>>();
   #isOutdated = false;
@@ -93,8 +94,9 @@ export class SpamDetector {
     const oldest = Math.max(0, rumors.last - LOOK_BACK);
     if (rumors.lastRefused <= oldest) return false;
     /**
-     * The rumors that the app refused and that only this peer sent. Of the other refused rumors, `common` counts those
-     * that this peer and another sent, and `others` those that several other peers sent.
+     * The refused rumors that count against the peer being checked: the app refused them, and no other peer sent them.
+     * Two counters cover the remaining refused rumors: `common` those that both this peer and another sent, and
+     * `others` those that at least two other peers sent.
      */
     const refused = new Set<number>();
     let [useful, common, others] = [0, 0, 0];
@@ -109,8 +111,8 @@ export class SpamDetector {
       const senders = this.#otherSenders(peer, slot, number);
       if (senders > 1) others += 1;
       if (hasIt && senders > 0) common += 1;
-      // A refused rumor counts against this peer only if this peer sent it first. Otherwise the first sender has been
-      // forgotten since, and this peer may not be the only one that sent the rumor.
+      // No other known peer sent this refused rumor. It still counts against this peer only if this peer is recorded as
+      // its first sender, since a different first sender would be a peer that has been forgotten since.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }
     this.#isOutdated ||= common >= COMMON;

@@ -7,8 +7,8 @@ import { keyOf } from './wire.ts';
 import type { RumorFrameReader } from './wire.ts';
 
 /**
- * The timeout of a Want: a second for several round trips, and up to another second for the size. The cap is needed
- * because a peer can claim any size.
+ * The timeout of a Want: one second for several round trips, plus transfer time in proportion to the rumor's size. The
+ * transfer time is capped at about a second, because a peer can claim any size in its Offer.
  */
 const wantTimeoutMs = (bytes: number): number => 1_000 + Math.min(bytes, 2 ** 20) / 1_024;
 /**
@@ -48,8 +48,8 @@ export class WantedRumors {
   }
 
   /**
-   * Notes a peer's offer of a missing rumor. Check {@link isFull} first.
-   * @throws RangeError when the peer has too many open offers
+   * Notes a peer's Offer of a missing rumor. Check {@link isFull} first.
+   * @throws RangeError when the peer has offered too many rumors that are still missing
    */
   offered(from: Peer, offer: RumorFrameReader, hops: number, nowMs: number): void {
     const wanted = this.find(offer) ?? this.#add(offer);

@@ -124,8 +124,8 @@ export class RumorFrameWriter {
   }
 
   /**
-   * Appends a Rumor.
-   * @param record as the journal stores it; the first four bytes are replaced
+   * Appends a Rumor record to the frame.
+   * @param record the rumor as the journal stores it. In the frame, the kind and `hops` replace its first four bytes
    */
   rumor(record: Uint8Array, hops: number): void {
     if (this.#end + record.length > this.#bytes.length) this.#grow(record.length);

@@ -35,8 +35,8 @@ export interface HostPort {
   /** Passes a report to the agent's `App`, the handle that `node.run` returned. */
   report(agent: string, report: Report): void;
   /**
-   * The handle that `node.run` returned for the agent. `isFollowed` says whether anybody subscribes to the handle's
-   * streams of rumors. It counts as true if there is no handle.
+   * The handle that `node.run` returned for the agent. Its `isFollowed` says whether anybody subscribes to its streams
+   * of rumors, such as `received$`. If there is no handle, the host assumes that somebody does.
    */
   app?(agent: string): { readonly isFollowed: boolean; changed(): void } | undefined;
   /** An agent could not restart after a failure of the disk, and has stopped. `Host.run` can start it again. */

@@ -42,7 +42,10 @@ export class Host {
   #isDroppingRumors = false;
   #peers!: RemoteAgents;
   #agentHost!: AgentHost;
-  /** The node's own services, by name. No agent may take one of these names. */
+  /**
+   * The node's built-in sources of facts, such as link changes, which agents can watch by name as if they were agents.
+   * No agent may take one of these names.
+   */
   #sources: ReadonlyMap<string, LocalSource> = new Map();
   readonly #broadcasts: OpenBroadcasts;
 
@@ -78,7 +81,7 @@ export class Host {
       scheduleTurn: (agent) => this.#turns.schedule(agent),
       perform: (from, effect, answering) => this.#perform(from, effect, answering),
       gaveUp: (agent, error) => {
-        // Another agent of this name may have started meanwhile.
+        // Another agent may have started under the failed agent's name meanwhile, and must not be stopped.
         if (this.#running.get(agent.name) !== agent) return;
         this.stop(agent.name);
         this.#port.stopped?.(agent.name, error);
@@ -232,7 +235,7 @@ export class Host {
     return () => subscriber.end();
   }
 
-  /** Routes a peer's watch to the broadcast or the agent with this wire name. */
+  /** Routes a peer's watch to a broadcast or an agent. `topic` is its hashed name, as used on the wire. */
   watched(topic: string | undefined, subscriber: Subscriber, answer: (refused?: string) => void): void {
     const open = this.#broadcasts.at(topic);
     if (open !== undefined) return open.watched(subscriber, answer);
@@ -248,7 +251,7 @@ export class Host {
     });
   }
 
-  /** Routes a peer's poke to the broadcast or the agent with this wire name. */
+  /** Routes a peer's poke to a broadcast or an agent. `topic` is its hashed name, as used on the wire. */
   poked(
     topic: string | undefined,
     src: PeerId,
@@ -321,7 +324,8 @@ export class Host {
   after(name: string, done: () => void): void {
     const running = this.#running.get(name);
     if (running === undefined) done();
-    // An agent that gossips may have rumors waiting even while its runner is idle.
+    // An idle agent needs no barrier event, unless it gossips: then rumors may be waiting for it outside its event
+    // queue.
     else if (running.rumors === undefined && running.runner.isIdle) this.#turns.atEnd(done);
     else running.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: done });
   }

@@ -23,7 +23,7 @@ export interface OverlayMembership {
   join(name: string, role: 'member', changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
   /**
    * Hints that a connected peer is in the topic, so that this node can join the overlay through that peer.
-   * @param topic the topic's wire name
+   * @param topic the topic's hashed name, as used on the wire
    */
   memberAt?(topic: string, peer: PeerId): void;
   /** Drops this neighbour, so that another peer can take its place in the overlay's active view. */
@@ -35,7 +35,7 @@ export interface OverlayMembership {
 export class OpenBroadcasts {
   readonly #port: HostPort;
   readonly #turns: TurnScheduler;
-  /** The open broadcasts, by wire name. */
+  /** The open broadcasts, by the hashed name that identifies each on the wire. */
   readonly #open = new Map<string, { readonly broadcast: Broadcast; readonly values: DurableValues }>();
   #peers!: RemoteAgents;
   #overlays!: OverlayMembership;

@@ -48,7 +48,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
     }
   /**
    * A barrier in the event queue, which calls no handler. Its `answer` callback signals that all earlier events are
-   * done. With `holds`, subsequent events wait until the barrier is released.
+   * done. With `holds`, the barrier also suspends the agent, until the call of `AgentRunner.hold` that queued it ends.
    */
   | { readonly handler: 'barrier'; readonly holds?: true }
 );

@@ -50,7 +50,7 @@ export interface RunnerPort extends BowlsPort {
   perform(effect: OutgoingEffect, answering: Subscriber | undefined): void;
   report(report: Report): void;
   started(): void;
-  /** Signals that the agent's state may have changed. Called at least once for each commit, if not for each event. */
+  /** Signals that the agent's state may have changed. One call may cover several events of the same commit. */
   changed(): void;
   /** The agent restarts after a failed commit, so its watches and subscriptions end. {@link started} follows. */
   restarted(): void;
@@ -172,7 +172,7 @@ export class AgentRunner {
     this.enqueue({ handler: 'barrier', src: this.#port.our, answer: () => done() });
   }
 
-  /** Runs `read` between two events: earlier events are on disk, and subsequent ones wait. */
+  /** Suspends the agent while the callback `read` runs: all earlier events are on disk, and later ones wait. */
   async hold<T>(read: () => Promise<T>): Promise<T> {
     let barrier!: AgentInput;
     try {
@@ -244,7 +244,8 @@ export class AgentRunner {
       this.#reportLag();
       return false;
     }
-    // Reading the clock takes as long as a small handler, so one reading ends an event and begins the next.
+    // Reading the clock costs as much as a small handler. So it is read once per event, and that time serves as both
+    // the end of the previous event and the start of the next.
     const nowMs = this.#port.clock.now();
     this.#budgetMs -= Math.max(LEAST_EVENT_MS, nowMs - this.#nowMs);
     this.#nowMs = nowMs;
@@ -434,7 +435,7 @@ export class AgentRunner {
 
   #load(state: SavedAgent | undefined): void {
     // Replace the token that identifies the agent's run, so that wrappers such as `withGossip` rebuild their cached
-    // state. Since the failed commit, a `peek` may have made them build it from values that never reached the disk.
+    // state. A `peek` after the failed commit may have filled that cache from values that never reached the disk.
     const run = {};
     this.#run = run;
     this.#state.reload(state);

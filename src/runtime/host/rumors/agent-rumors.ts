@@ -34,8 +34,8 @@ type PublishedReport = Extract<Report, { type: 'published' }>;
 /** The most rumors in one topic's log (our choice). */
 const MAX_RUMORS = 16_384;
 /**
- * For a replicated object, the most rumors that may wait for the agent before this node stops acknowledging. The rest
- * of the topic's log has room for the full flow-control windows of seven peers.
+ * For a replicated object, the most rumors that may wait for the agent before this node stops acknowledging. Each peer
+ * can then still send one flow-control window of rumors, and the topic's log has room for seven such windows.
  */
 const MAX_UNHANDED: number = MAX_RUMORS / 8;
 /** The most bytes of a log's rumors that are cached in RAM (our choice). Older rumors are read from disk. */
@@ -48,8 +48,8 @@ const RETRY_MS = 1_000;
  */
 const RETAINED_SHARE = 1 / 16;
 /**
- * An agent that starts or stops writes a checkpoint if this many rumors came since the last one (our choice: a start
- * replays fewer in a few ms, and a checkpoint takes up to 832 KiB of the journal).
+ * An agent that starts or stops writes a checkpoint if at least this many rumors arrived since the last one. Our
+ * choice: replaying fewer rumors takes only a few ms, whereas a checkpoint takes up to 832 KiB of the journal.
  */
 const CHECKPOINT_AT_REST = 512;
 /**
@@ -64,8 +64,9 @@ const CHECKPOINT_EVERY: number = 2 * MAX_RUMORS;
 const CHECKPOINT_SHARE = 1 / 32;
 
 /**
- * The progress of copying rumors out of the journal before `position`, ahead of its truncation. The state is `copying`
- * until `numbers` is empty, and `writing` during the write that completes the copy.
+ * Before the journal is truncated up to `position`, the rumors there that are still needed are copied to its end.
+ * `numbers` lists the rumors left to copy. The state is `copying` until that list is empty, `writing` while the last
+ * copies are being written, and then `done`.
  */
 interface CopyForward {
   readonly position: number;
@@ -94,8 +95,8 @@ export class AgentRumors {
   #isReady = false;
   readonly #alarm: Alarm;
   /**
-   * The progress of the current or last copying of still needed rumors to the journal's end, which precedes a
-   * truncation of the journal.
+   * Before the journal is truncated, rumors that are still needed are copied to its end. This field tracks the progress
+   * of the current or most recent such copy.
    */
   #copyForward: CopyForward | undefined;
 
@@ -180,9 +181,9 @@ export class AgentRumors {
   }
 
   /**
-   * Calls back once the agent has handled every rumor that is in the topic's log now, or cannot handle them because it
-   * has not started or its logged object has no room for more calls. The Acks for those rumors are sent without the
-   * usual delay.
+   * Calls back once the agent has handled every rumor that is in the topic's log now, and has those rumors acknowledged
+   * without the usual delay. It also calls back if the agent cannot handle them: it has not started, or it is a logged
+   * object whose log of calls is full.
    */
   barrier(done: () => void): void {
     if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();
@@ -276,7 +277,7 @@ export class AgentRumors {
     return waitingFor(this.#exchange.peers);
   }
 
-  /** Serves `app.explain`. */
+  /** Implements `app.explain`, which reports how a rumor arrived, and why some peers did not get it. */
   explain(id: string, port: ExplainPort): Explanation | undefined {
     return explain(id, this, port);
   }
@@ -389,8 +390,8 @@ export class AgentRumors {
     if (rumors.length === 0 && !isHandedOn) return;
     const { name } = this.#port.runner;
     if (rumors.length > 0) {
-      // If all rumors that must survive a truncation have been copied to the journal's end, this write completes the
-      // copying. The retry of a failed write does not: it repeats the earlier entries, and may lack the last copies.
+      // Before the journal is truncated, rumors that are still needed are copied to its end. If none is left to copy,
+      // this write holds the last copies, unless it retries a failed write: a retry only repeats the earlier entries.
       if (this.#copyForward?.state === 'copying' && this.#copyForward.numbers.length === 0 && !this.#hasFailed)
         this.#copyForward.state = 'writing';
       this.#isWriting = true;
@@ -426,8 +427,8 @@ export class AgentRumors {
         this.#copyForward.state = 'done';
         this.#port.scheduleTurn();
       }
-      // Send at once. The event that published a rumor is in the same journal record and completes next, and by then
-      // the app must be able to learn the rumor's recipients.
+      // Send the rumors now, not in the next turn. An event that published one of them is in the same journal record,
+      // and completes right after this callback. By then the app must be able to look up the rumor's recipients.
       this.serve();
     } else {
       this.#exchange.failed();

@@ -7,8 +7,8 @@ import { Buffer } from '#platform';
 import type { Store } from '../../../store/store.ts';
 
 /**
- * A rumor or timer is skipped once the process has died this many times while delivering it (our choice: with three, a
- * busy node that was killed a thousand times skipped a harmless message).
+ * A rumor or timer is skipped once the process has died this many times while delivering it. Our choice: a limit of
+ * three was too low, since a busy node that was killed a thousand times then skipped a harmless message.
  */
 const MAX_CRASHES = 5;
 
@@ -21,7 +21,10 @@ export class CrashLoopGuard {
   readonly #store: Pick<Store, 'readMeta' | 'writeMeta' | 'flush'>;
   readonly #noteKey: string;
   #note: Promise<Note | undefined> | undefined;
-  /** The rumor or timer being delivered, with its crash count from before the delivery. A clean stop restores it. */
+  /**
+   * The rumor or timer being delivered, with its crash count from before the delivery. A clean stop writes that count
+   * back to disk, since the interrupted delivery was no crash.
+   */
   #current: Note | undefined;
   #isStopped = false;
 

@@ -53,8 +53,8 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   readonly #port: AgentRumorsPort;
   #lagged = 0;
   /**
-   * Whether the agent has handled the last delivered rumor. `#isLate` is true if it had not when `deliver` returned, so
-   * that the exchange must be told when it has.
+   * `#isDone`: the agent has handled the last delivered rumor. `#isLate`: `deliver` returned before that happened, so
+   * the exchange is waiting to be told when the agent finishes.
    */
   #isDone = false;
   #isLate = false;
@@ -120,7 +120,8 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
 
   #stuck(): void {
     this.isStuck = true;
-    // Clear the crash counter: the rumor stays undelivered, but it has not crashed the process.
+    // Clear the crash-loop guard's counter on disk. The rumor stays undelivered because the object's log of calls is
+    // full, not because it crashed the process.
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });

@@ -54,7 +54,9 @@ export class AgentState {
     return this.#saved;
   }
 
-  /** Whether the disk is too far behind for another event. */
+  /**
+   * Backpressure: whether so many events or bytes wait for the disk that the agent must not handle another event yet.
+   */
   get isFull(): boolean {
     return this.#commits.isFull;
   }

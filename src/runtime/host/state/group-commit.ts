@@ -10,8 +10,8 @@ import type { AgentInput, EndedEvent } from '../agent/event.ts';
 /** The events of one turn, and what they change. */
 interface Batch {
   /**
-   * The events to complete once the batch is on disk: those with a callback or outgoing effects, and the first one of
-   * each incarnation (run) of the agent.
+   * The events to complete once the batch is on disk: those with a callback or outgoing effects. The batch's first
+   * event from each run of the agent is always included, so that a failed write is noticed and restarts the agent.
    */
   readonly events: EndedEvent[];
   /** The number of all events in the batch. `events` lists only those that need work after the commit. */

@@ -10,7 +10,10 @@ export interface Access {
   readonly maxPokeBytes: number;
 }
 
-/** The agents that every node runs, so their refusal reasons cannot reveal which apps a node runs. */
+/**
+ * The built-in agents that every node runs (`carrier` handles relay reservations). Their refusal reasons need no hiding
+ * from peers, since they cannot reveal which apps a node runs.
+ */
 const ALWAYS_RUNNING: readonly string[] = ['carrier', 'pals'];
 /**
  * The size limit of a peer's poke to a built-in agent that every node runs, such as `pals`. The longest valid one has

@@ -4,7 +4,10 @@ import type { PeerId } from '../../../base/ids.ts';
 /** One outgoing subscription. It lasts until the agent leaves it, or has handled its kick. */
 export interface Watch {
   readonly path: string;
-  /** The watched agent's last answer was a refusal. An acceptance may still follow. */
+  /**
+   * The watched agent's last answer was a refusal. It may still accept later, since its node can reconsider refused
+   * watches.
+   */
   refused: boolean;
   kicked: boolean;
   /**
