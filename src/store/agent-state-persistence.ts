@@ -160,7 +160,7 @@ export function savedAgent({ ran, ...saved }: PreloadedState): SavedAgent | unde
 
 /**
  * Reads selected saved values of an agent.
- * @param pending changes that are not in the database yet, by `nameOf` their keys
+ * @param pending changes that are not in the database yet, by database key, which `nameOf` converts to a string
  */
 export async function readAgentValues(
   db: Database,

@@ -50,7 +50,10 @@ import { SeenSet } from './seen/seen-set.ts';
 import { SourceTags } from './seen/source-tags.ts';
 import type { EventChanges, CommitCallback, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
 
-/** How long preloaded agent states stay cached after the start. Our choice: ten times as long as a slow start. */
+/**
+ * How long the agent states that were read while the store opened stay cached. Our choice: ten times as long as a slow
+ * node takes to start.
+ */
 const PRELOAD_LIFETIME_MS = 30_000;
 const NO_IDS = new Uint8Array(0);
 /**
@@ -417,8 +420,8 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Schedules a commit for the end of the next event-loop turn, unless {@link commit} is called first. The changes of
-   * that turn then share one journal record with those of the current turn.
+   * Schedules a commit for the end of the next event-loop turn, unless {@link commit} is called first. Waiting one more
+   * turn lets the changes of both turns share one journal record.
    */
   #schedule(): void {
     this.#scheduled ??= nextTurn(() => (this.#scheduled = nextTurn(() => this.commit())));
@@ -430,8 +433,8 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Fails a batch, and also the changes appended since, which may depend on it. The values of `writeMeta` move to the
-   * next batch for a retry, but schedule no commit: on a full disk, that would be a busy loop.
+   * Fails a batch, and also the changes appended since, which may depend on it. The node's own values (`writeMeta`)
+   * move to the next batch for a retry. No commit is scheduled for them: on a full disk, that would be a busy loop.
    */
   #failed(batch: CommitBatch, cause: Error): void {
     const next = this.#openBatch;

@@ -65,11 +65,16 @@ export interface SavedAgent {
   readonly handed: number;
 }
 
-/** The location in the journal of one part of an agent's rumor log: the `rumors` of one `append`. */
+/**
+ * An agent's rumor log is stored in the journal in parts, one for each call of `append` with `rumors`. This is the
+ * location of one such part.
+ */
 export interface RumorPart {
   readonly position: number;
   readonly length: number;
-  /** This part's offset in the agent's rumor log: the total length of the earlier parts still in the journal. */
+  /**
+   * The offset of these bytes in the agent's rumor log: the total length of its earlier appends still in the journal.
+   */
   readonly offset: number;
   /**
    * The first two bytes of the rumor log entries that one `append` wrote, as a little-endian number. They tell whether
@@ -117,7 +122,7 @@ export interface Store {
    */
   replay(agent: string): AsyncIterable<SeenEntry>;
   /**
-   * Lists where the parts of an agent's rumor log are in the journal, oldest first. Call it before the agent starts.
+   * Lists the byte ranges of the journal that hold an agent's rumor log, oldest first. Call it before the agent starts.
    * @throws HearsayError `HEARSAY_STORE_FAILED` if the journal cannot be searched
    */
   findRumors(agent: string): Promise<readonly RumorPart[]>;

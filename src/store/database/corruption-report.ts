@@ -6,7 +6,7 @@ export interface Rescue {
   /** A description of the corruption, by LevelDB or hearsay. */
   readonly found: string;
   readonly outcome: 'repaired' | 'set-aside';
-  /** Descriptions of the losses: numbers of entries, and names of files. */
+  /** Descriptions of the lost data for the user: counts of lost database entries, and names of lost files. */
   readonly lost: readonly string[];
   /** The new location of the corrupt files, if they were moved. */
   readonly kept: string | undefined;

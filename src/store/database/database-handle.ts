@@ -17,7 +17,7 @@ export interface DatabaseHandle {
    * Creates the journal that belongs to this database.
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret masks the record headers, see journal/record.ts
+   * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
    * @param recover makes the database writable after a failure. Only a journal that is stored inside the database uses
    *   it
    */

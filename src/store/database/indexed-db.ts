@@ -100,7 +100,10 @@ function refused(dir: string, cause: unknown): HearsayError {
   });
 }
 
-/** Always `undefined`: a database that the caller opened in a browser needs no recovery. */
+/**
+ * The browser's counterpart of LevelDB's recovery after a failed write. It returns no recovery function, since a
+ * database that the caller opened in a browser needs none.
+ */
 export function recoveryOf(_db: Database, _isOurs: boolean): undefined {
   return undefined;
 }

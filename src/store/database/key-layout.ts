@@ -48,8 +48,9 @@ export interface LogPosition {
 export const LOG_START: LogPosition = { bucket: 0, sequence: 0 };
 
 /**
- * The kinds of database entries of an agent, as the byte that follows its name in the key. `ran` holds the agent's
- * number, and `handed` the number of the last rumor that it has processed.
+ * The kinds of database entries of an agent, as the byte that follows its name in the key. `ran` marks that the agent
+ * has run here, and holds the one-byte number by which the seen-log refers to it. `handed` holds the number of the last
+ * rumor that the agent has processed.
  */
 export const AgentPart = { ran: 0, saved: 1, timer: 2, handed: 3 } as const;
 
@@ -74,7 +75,10 @@ interface KeyRange {
   readonly lt: Uint8Array;
 }
 
-/** The key ranges that a start verifies: agent state, the database's header, and the values of the node itself. */
+/**
+ * The key ranges whose checksums are verified when the store opens: agent state, the database's header, and the values
+ * of the node itself.
+ */
 export const VALUES_RANGES: readonly KeyRange[] = [PREFIX.agents, PREFIX.header, PREFIX.values].map(rangeOf);
 
 /** The key range of a journal that is stored in the database. */

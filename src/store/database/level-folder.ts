@@ -87,7 +87,8 @@ async function openFiles(folder: string, wait: boolean): Promise<Held> {
 async function openHeld(folder: string): Promise<Held> {
   const letGo = await holdFolder(folder);
   try {
-    // Files come and go while another process starts or writes, so a finding of corruption is confirmed under the lock.
+    // Files come and go while another process opens or writes the database, which can look like corruption. So if the
+    // check for missing files fails, it is repeated under the folder's lock.
     const isNew = await checkFiles(folder).catch(() => withLock(folder, () => checkFiles(folder)));
     const { Level } = await loadLevel();
     const db: Database = new Level<unknown, unknown>(folder, { cacheSize: CACHE_BYTES, createIfMissing: isNew });

@@ -31,8 +31,8 @@ export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | 
 export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
   /**
-   * A random secret of this database. It keys the hash of the peers that sent rumors (seen/source-tags.ts), and masks
-   * the headers of journal records.
+   * A random secret of this database. It keys the hash of the peers that sent rumors (seen/source-tags.ts). It is also
+   * XORed into the headers of journal records, so that a peer cannot forge a record inside a rumor.
    */
   readonly sourcesSecret: Uint8Array;
   /**
@@ -166,8 +166,8 @@ async function restoreHeader(db: Database, { incarnation, sourcesSecret, schema 
 }
 
 /**
- * Reads the database's random secret (see `sourcesSecret`), or creates it if it is missing. With a new secret, ids in
- * the seen-set are no longer attributed to the peers that sent them.
+ * Reads the database's random secret, or creates it if it is missing. The secret keys the hash by which the seen-set
+ * records each rumor's sender, so under a new secret the existing ids are no longer attributed to their senders.
  */
 async function readSourcesSecret(db: Database): Promise<Uint8Array> {
   const found = await readChecked(db, SOURCES_KEY, 'a secret');

@@ -66,7 +66,7 @@ export class Reopener {
   }
 
   async #run(): Promise<void> {
-    // This check comes before the close, so that the database stays open for reading while the disk is full.
+    // Check for free space before closing the database, so that it stays open for reading while the disk is full.
     await expectFreeSpace(this.#folder);
     const current = await readFile(join(this.#folder, 'CURRENT'), 'latin1');
     if (this.#db.status === 'open') {

@@ -58,7 +58,7 @@ export class JournalFile implements Journal {
   /**
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret masks the record headers, see record.ts
+   * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
    * @param folder tells whether this node holds the directory's lock. While LevelDB is being reopened it does not, and
    *   writes wait for the promise `folder.absence`. See database/write-failure-recovery.ts
    */

@@ -29,7 +29,7 @@ export class JournalInDatabase implements Journal {
   /**
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret masks the record headers, see record.ts
+   * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
    * @param recover makes the database writable again after a failure
    */
   constructor(db: Database, keptBytes: number, isSynced: boolean, secret: number, recover?: Recover) {

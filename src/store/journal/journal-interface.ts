@@ -40,8 +40,8 @@ export interface Journal {
    */
   rewrite(records: readonly Rewritten[]): Promise<void>;
   /**
-   * Set while the journal has more segments than its size limit needs: the position at which the surplus, oldest
-   * segments end.
+   * While the journal has more segments than its size limit allows for, the oldest ones are surplus, and this is the
+   * position at which they end. `undefined` if there is no surplus.
    */
   readonly excessEnd: number | undefined;
   /** The end of the oldest segment, unless it is the only one. */

@@ -79,7 +79,10 @@ export function encodeRecord(record: JournalRecord, secret: number): EncodedReco
   return { pieces: writer.end(secret), length: writer.length, rumorsAt };
 }
 
-/** The size of a record without its large values, which are not copied. */
+/**
+ * The size of the buffer into which a record's headers, keys and small values are copied. Large values do not count,
+ * since they are written from their own buffers.
+ */
 function copiedBytesOf({ operations, ids, rumors }: JournalRecord): number {
   let bytes = HEAD_BYTES + (ids.length > 0 ? ENTRY_BYTES + copied(ids) : 0);
   for (const operation of operations)
@@ -113,8 +116,8 @@ class RecordWriter {
   readonly #copied: Uint8Array;
   readonly #pieces: Uint8Array[] = [];
   /**
-   * The range from `#from` to `#at` of the buffer for headers and small values (`#copied`) is filled, but not yet in
-   * the list of the record's output buffers (`#pieces`).
+   * A record is written as a list of buffers (`#pieces`), in which slices of one buffer for headers and small values
+   * (`#copied`) alternate with large values. The slice that is being filled now runs from `#from` to `#at`.
    */
   #from = 0;
   #at = HEAD_BYTES;

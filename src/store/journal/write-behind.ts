@@ -12,8 +12,8 @@ import type { BatchPositions } from '../seen-log/batch-positions.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
 /**
- * The flush interval, and so the span that a restart replays. Our choice: long enough that even a quiet node writes
- * several messages at once.
+ * The interval at which the journal's changes are flushed to the database. A restart after a crash replays about this
+ * much time from the journal. Our choice: long enough that even a quiet node flushes several messages at once.
  */
 const DELAY_MS = 5_000;
 /** The delay before retrying a database that rejected a write (our choice). */
@@ -25,8 +25,8 @@ const MAX_STUCK_BYTES: number = 64 * 1024 * 1024;
 /** The database key of the checkpoint: the database has all changes before this position of the journal. */
 export const CHECKPOINT_KEY: Uint8Array = valueKey('~journal');
 /**
- * The database key of the journal position before which there are no rumors, so that a start need not scan that far
- * back.
+ * The database key that stores the position of the journal's first record with rumors. When the store opens, its search
+ * for rumors begins there, and not at the journal's beginning.
  */
 export const RUMORS_KEY: Uint8Array = valueKey('~rumors');
 
@@ -122,8 +122,8 @@ export class WriteBehind {
    * @returns the checkpoint: the journal position before which the database has all changes
    */
   async sync(): Promise<number> {
-    // While the database fails, leave the retries to the timer, once a second. Otherwise each attempt to truncate the
-    // journal would cause another.
+    // While the database rejects writes, only the timer retries, once a second. Otherwise every attempt to truncate the
+    // journal, which calls this method, would cause another retry.
     if (!this.#hasFailed) await this.#exclusively(() => this.#write(true));
     return this.#checkpoint;
   }

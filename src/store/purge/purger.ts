@@ -24,8 +24,9 @@ export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
 
 export interface PurgerPort extends ScrubPort, AgentCompactionPort {
   /**
-   * The agents whose deleted values still have to be removed from the files. Each request for erasure maps its agent to
-   * a new object, so that a running purge notices the request, and leaves the agent listed.
+   * The agents whose deleted values still have to be removed from the files. Each request for erasure stores a fresh
+   * token object as the agent's value. If a purge finds another token at its end than at its start, a request arrived
+   * meanwhile, and the agent stays listed.
    */
   readonly unpurged: Map<string, object>;
   /** Saves the agent names in `unpurged` with the next group commit, so that a restart resumes their purge. */

@@ -19,7 +19,9 @@ const REWRITE_BYTES: number = 4 * 1024 * 1024;
 export interface ScrubPort {
   readonly journal: Journal;
   readonly behind: WriteBehind;
-  /** The secret number that masks the headers of journal records. See journal/record.ts. */
+  /**
+   * The secret that is XORed into the headers of journal records, so that a peer cannot forge a record inside a rumor.
+   */
   readonly secret: number;
 }
 
@@ -33,11 +35,13 @@ export async function scrubJournal(port: ScrubPort, agents: readonly string[], e
   let records: Rewritten[] = [];
   let bytes = 0;
   const rewrite = async (): Promise<void> => {
-    // The rewrite holds the mutex of the write-behind buffer, because after a flush the journal may drop segments.
+    // Hold the mutex of the write-behind buffer while overwriting records. It keeps a flush from running meanwhile,
+    // after which the journal might drop a segment that is being overwritten.
     await behind.read(() => journal.rewrite(records));
     [records, bytes] = [[], 0];
   };
-  // Records are scrubbed oldest first, so that after a crash no value outlives a newer value of its key.
+  // Records are scrubbed oldest first. If a crash interrupts the scrubbing, the journal then never retains an older
+  // value of a key after a newer one has been zeroed.
   for (const [position, keys] of await findSuperseded(journal, agents, end)) {
     const record = await readRecordAt(journal, position);
     blank(record, keys, secret);

@@ -25,17 +25,19 @@ const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
 const SLACK = 1 / 64;
 /**
  * The number of new id records that triggers a merge of the seen-log's small batches. Our choice: slightly more than a
- * full batch of 256 KiB. Merging 800,000 at once took 200 MiB of RAM on five nodes, and 20 MiB stayed.
+ * full batch of 256 KiB. Large merges cost memory: with five nodes, merging 800,000 records at once took 200 MiB of
+ * RAM, of which 20 MiB stayed allocated.
  */
 const MERGE_EVERY = 8_192;
 /**
- * A batch of the seen-log with at least this many id records is not worth merging. Our choice: half of the size at
- * which merging stops, so two smaller batches fit into about one merged batch.
+ * A batch of the seen-log with at least this many id records is not worth merging. Our choice: about half of a full
+ * batch, so that any two smaller batches roughly fit into one.
  */
 const LARGE_BATCH: number = MERGE_EVERY / 2;
 /**
- * The whole seen-log is merged into one record for each id once it has more than this many times as many records as the
- * seen-set may hold ids (`maxSeen`). Our choice: twice the two records that an id usually needs.
+ * The seen-log gains a record each time that an id's entry changes, usually two for each id. Once it has more than
+ * `MAX_RECORDS_PER_ID` times `limits.maxSeen` records, all of it is rewritten with one record for each id. Our choice:
+ * twice the usual number.
  */
 const MAX_RECORDS_PER_ID = 4;
 /** The key under which the node saves the {@link CompactionState}, as two u32. */
@@ -172,7 +174,10 @@ export class Compaction {
     return this.#records > MAX_RECORDS_PER_ID * this.#port.limits.maxSeen;
   }
 
-  /** Merges the batches of ids written since the last merge, or the whole seen-log if it has too many records. */
+  /**
+   * Merges the small batches that were appended to the seen-log since the last merge. If the seen-log has too many
+   * records for the seen-set's size limit, merges all its batches, which removes superseded records.
+   */
   #merge(before: LogPosition): void {
     const from = this.#isLong ? LOG_START : this.#mergedTo;
     if (this.#merging || !isBefore(from, before)) return;

@@ -38,9 +38,9 @@ export class GrowableBuffer {
   }
 
   /**
-   * Returns the appended bytes, followed by space for a checksum, and empties the buffer. A backing array that is at
-   * least half full is not copied, since it may have megabytes. From a less full one the bytes are copied, because
-   * otherwise an in-memory database would retain the whole array, which is 60 times as large as a batch of one id.
+   * Returns the appended bytes, followed by space for a checksum, and empties the buffer. If the backing array is at
+   * least half full, the result is a view of it, which avoids copying megabytes. Otherwise the result is a copy: an
+   * in-memory database would retain the whole array behind a view, 60 times the size of a batch with one id.
    */
   take(): Uint8Array {
     const length = this.#length + CHECKSUM_BYTES;

@@ -30,7 +30,7 @@ export class TruncationPoints {
   /**
    * Notes a position, `end`, at which the seen-log can be truncated later. Does nothing if fewer than `step` ids were
    * added since the previous such position.
-   * @param added how many ids have ever entered the seen-set. The seen-log holds no later ids before `end`
+   * @param added how many ids have entered the seen-set so far. The seen-log before `end` must hold only those ids
    */
   note(added: number, end: LogPosition): void {
     if (added - this.#last < this.#step) return;

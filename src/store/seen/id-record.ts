@@ -22,12 +22,13 @@ const RESERVED = 0x0c;
 const FLAGS = 0x0f;
 const HOPS = 0xf0;
 
-// The decoded form of all 256 state bytes, so that `unpackSeen` allocates nothing.
+// A seen-set entry's hop count and flags are packed into one byte. This table has the decoded form of all 256 values,
+// so that `unpackSeen` allocates nothing.
 const STATES: readonly Seen[] = Array.from({ length: 256 }, (_, state) =>
   Object.freeze({ hops: state >>> 4, delivered: (state & DELIVERED) !== 0, relayed: (state & RELAYED) !== 0 }),
 );
 
-/** Packs a seen-set entry into its state byte. */
+/** Packs a seen-set entry's hop count and flags into one byte. */
 export function packSeen({ hops, delivered, relayed }: Seen): number {
   assert(Number.isInteger(hops) && hops >= 0 && hops <= MAX_HOPS, 'remembered hops are whole and from 0 to 15');
   return (hops << 4) | (relayed ? RELAYED : 0) | (delivered ? DELIVERED : 0);

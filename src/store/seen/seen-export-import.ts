@@ -11,8 +11,8 @@ import { openStore } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 
 /**
- * The size and the concurrency of an import's commits. Our choice: each commit has 36 KiB of id records, and the disk
- * is never idle.
+ * An import of a seen-set writes this many entries in each commit, with up to `MAX_COMMITS_IN_FLIGHT` commits at once.
+ * Our choice: each commit has 36 KiB of id records, and the disk is never idle.
  */
 const ENTRIES_PER_COMMIT = 1000;
 const MAX_COMMITS_IN_FLIGHT = 4;

@@ -37,8 +37,8 @@ interface SeenColumns extends Record<string, Uint8Array | Uint16Array> {
 
 /**
  * The seen-set in RAM. An id expires with the six-hour bucket of its first arrival, and a duplicate does not refresh
- * it. Under fair eviction, a new id takes the slot of an id of the peer that sent the most. It inherits that slot's
- * age, and so expires up to 24 hours early.
+ * it. If the set is full of ids from the last 24 hours, eviction is fair: a new id overwrites an id from the peer that
+ * sent the most. The new id inherits the age of the overwritten one, and so expires up to 24 hours early.
  */
 export class SeenSet {
   readonly #ring: IdRing<SeenColumns>;
@@ -48,15 +48,15 @@ export class SeenSet {
   /** How many ids in the set came from each peer, keyed by the peer's 16-bit hash (source-tags.ts). */
   readonly #countBySource: Map<number, number> = new Map();
   /**
-   * The 16-bit hash of the peer that sent the most ids in the set, approximately. Recomputed when a quarter of that
-   * peer's ids are gone.
+   * The 16-bit hash of the peer that sent the most ids in the set, whose ids fair eviction takes first. The choice may
+   * be stale, since it is recomputed only when a quarter of that peer's ids are gone.
    */
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * Where fair eviction resumes its scan for an id from the peer that sent the most ids, counted from the oldest id. It
-   * is not reset when another peer becomes the top sender, since the slots that the scan has passed were just given to
-   * new ids.
+   * Fair eviction scans the ring for an id from the peer that sent the most. The next scan resumes this many slots
+   * after the oldest id. It does so even if another peer has become the top sender, since the slots passed so far were
+   * just given to new ids.
    */
   #searchFrom = 0;
   #added = 0;
@@ -80,14 +80,16 @@ export class SeenSet {
     return this.#ring.size;
   }
 
-  /** The number of ids ever appended to the ring. Ids that replaced another do not count. */
+  /**
+   * The number of ids ever appended to the ring. An id that overwrote another in place (fair eviction) does not count.
+   */
   get added(): number {
     return this.#added;
   }
 
   /**
-   * The number of ids that have left the oldest end of the ring, by expiry or FIFO eviction. Ids that were replaced in
-   * their slot do not count.
+   * The number of ids that have left the oldest end of the ring, by expiry or FIFO eviction. An id that was overwritten
+   * in place (fair eviction) does not count.
    */
   get dropped(): number {
     return this.#added - this.#ring.size;
@@ -208,8 +210,8 @@ export class SeenSet {
   }
 
   /**
-   * Finds an id to evict of the peer that sent the most ids.
-   * @returns its distance from the oldest id, or 0 if none is found
+   * Picks the id to evict from a full set: one from the peer that sent the most ids.
+   * @returns that id's distance from the oldest id; 0, the oldest id itself, if the bounded scan finds none
    */
   #oldestOfTopSource(): number {
     const { tag } = this.#ring.columns;
