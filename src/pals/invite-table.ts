@@ -65,8 +65,8 @@ export function tokenHash(token: Uint8Array): string {
 }
 
 /**
- * A second hash of an invite's token, by which a group's member remembers which invite admitted it. In early releases,
- * the inviter also saved group invites under this hash.
+ * The hash of an invite's token that a newcomer to a group saves, to remember which invite admitted it. It differs from
+ * {@link tokenHash}, under which the inviter saves invites. Early releases saved group invites under this hash, too.
  */
 export function memberHash(token: Uint8Array): string {
   const text = `hearsay/1 group invite ${readHex(token, 0, token.length)}`;

@@ -205,8 +205,8 @@ export class Invites {
   }
 
   /**
-   * Waits for the first value of `source`, a stream of the inviter's responses, for twice `pokeTimeoutMs` at most. The
-   * agent host answers each poke within one `pokeTimeoutMs`, and the second allows for events that are queued ahead.
+   * Waits for the first value of `source`, a stream of the inviter's responses. The timeout is twice `pokeTimeoutMs`:
+   * once for the poke to the inviter, which the host answers within that time, and once for events queued ahead of it.
    */
   #first<T>(source: Observable<T>, message: string): Promise<T> {
     const boundMs = 2 * this.#limits.pokeTimeoutMs;
