@@ -37,13 +37,13 @@ export interface BroadcastPort {
    * @returns a function that leaves the overlay
    */
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
-  /** Tells the topic's overlay that a peer can serve as its contact. See {@link Broadcast.seek}. */
+  /** Tells the topic's overlay that this node can join it through this peer. See {@link Broadcast.seek}. */
   seek(peer: PeerId): void;
   /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
   scheduleTurn(): void;
   /**
-   * The app's handle on this broadcast. While `isFollowed` is false, nobody listens for reports that a single message
-   * was published, received or relayed, so none are made. Without a handle, the reports are always made.
+   * The app's handle on this broadcast. `isFollowed` says whether the app listens for the reports about each published,
+   * received or relayed message. While it is false, those reports are skipped. Without a handle, they are always made.
    */
   readonly app: { readonly isFollowed: boolean } | undefined;
   report(report: Report): void;
@@ -301,7 +301,10 @@ export class Broadcast {
     this.#verifying.add(copy.length, preverify, () => this.#deliver(peer, copy));
   }
 
-  /** @throws RangeError for a malformed frame, so that the link is closed before the frame is queued */
+  /**
+   * Parses the messages in a frame, so that their signatures can be pre-verified.
+   * @throws RangeError for a malformed frame, so that the link is closed before the frame is queued
+   */
   #rumorsIn(frame: Uint8Array): readonly BroadcastMessage[] {
     const rumors: BroadcastMessage[] = [];
     const reader = new RumorFrameReader();
@@ -319,7 +322,11 @@ export class Broadcast {
     this.#flooder.receive(peer, frame, this.#port.clock.now());
   }
 
-  /** Implements `FlooderPort.read`: validates and delivers a new message, and returns whether to forward it. */
+  /**
+   * Validates and delivers a new message, for the flooder.
+   * @param half the first half of the message's id, in hex
+   * @returns whether to forward the message; `undefined` if it is malformed or does not match its id
+   */
   #read(half: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined {
     const read = this.#parse(half, body, from);
     return read && this.#events.received(read.mark, read.payload, from) && this.#count(read, from, hops);
@@ -333,7 +340,10 @@ export class Broadcast {
     return all.map((read, i) => read && verdicts[next++] === true && this.#count(read, from, arrivals[i]!.hops));
   }
 
-  /** @returns `undefined` if the rumor is malformed or does not match its id, `false` if its kind is unknown */
+  /**
+   * Decodes a received message, and verifies it against `half`, the first half of its id in hex.
+   * @returns `undefined` if the message is malformed or does not match its id, `false` if its format version is unknown
+   */
   #parse(
     half: string,
     body: Uint8Array,
