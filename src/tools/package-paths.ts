@@ -1,6 +1,6 @@
 /**
- * Locates files of the installed package. This module is as deep in `dist` as the chunks of `dist/bundled`, so the
- * relative URLs hold with and without the bundle.
+ * Locates files of the installed package. The built module lies two folders below the package's root, both in
+ * `dist/tools` and inside a chunk in `dist/bundled`, so the same relative URLs work with and without the bundle.
  */
 
 /** The package's `package.json`. */

@@ -21,7 +21,8 @@ export async function listenOptions(
   port: number,
 ): Promise<Pick<NodeOptions, 'listen' | 'announce'>> {
   expect(isPort(port), '--port', `to be a whole number from 0 to ${MAX_PORT}`, port);
-  // Without `listen`, the node picks a port and reuses it at later starts.
+  // With the default port and scheme, omit the `listen` option: the node then picks a port, and reuses it at later
+  // starts.
   if (alias === undefined) return port === 0 && scheme === 'ws' ? {} : { listen: `${scheme}://0.0.0.0:${port}` };
   if (alias === LOCAL) return { listen: `${scheme}://${LOCAL}:${port}` };
   if (alias === 'router') return { listen: `${scheme}://0.0.0.0:${port}`, announce: alias };

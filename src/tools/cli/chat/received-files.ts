@@ -30,7 +30,7 @@ export function textOf(data: unknown): string {
 export class ReceivedFiles {
   readonly #group: ChatGroup;
   #unsaved: readonly Attachment[] = [];
-  /** The number of attachments evicted from `#unsaved` since the last `/save`. */
+  /** The number of unsaved attachments that the chat has forgotten since the last `/save`, because too many arrived. */
   #forgotten = 0;
   /** Files that a `/save` is waiting for. */
   readonly #awaited = new Set<Attachment>();

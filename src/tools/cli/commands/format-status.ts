@@ -10,8 +10,8 @@ const MAX_PALS = 20;
 /** The status says how long a pal has been offline once that time reaches this threshold. */
 const LONG_SECONDS = 60 * 60;
 /**
- * The status suggests removing a pal who has been offline this long (our choice: as long as a node keeps trying to tell
- * a peer that it added that peer).
+ * The status suggests removing a pal who has been offline this long. Our choice: 30 days, as long as a node retransmits
+ * an unacknowledged `hey`.
  */
 const GONE_SECONDS = 30 * 24 * 60 * 60;
 

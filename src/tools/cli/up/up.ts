@@ -118,7 +118,8 @@ class UpSession {
     });
     const { web, dir, verbose, json } = this.#given;
     const isBrief = web !== undefined && this.#terminal.output.isTTY === true && verbose !== true && json !== true;
-    // Load the page's code before the app runs, because the app's first messages arrive at once.
+    // Load the web page's code before the app runs. The app's first messages arrive at once, and the page would miss
+    // them during the import.
     const pages = web === undefined ? undefined : await import('../../web/server/show-page.ts');
     const app = await this.#runTopic();
     const page = pages?.showPage(node, { app, practise: true, ...(web !== true && { port: web }) });
@@ -132,8 +133,8 @@ class UpSession {
     } finally {
       await (await page)?.close();
     }
-    // Close the node before returning the result: closing waits for the acknowledgements of connected peers, and
-    // reports undelivered messages, which clears `#sentAll`.
+    // Close the node before returning whether every message was sent. Closing waits for the acknowledgements of
+    // connected peers, and any undelivered message that it reports sets `#sentAll` to false.
     await node.close();
     return this.#sentAll;
   }

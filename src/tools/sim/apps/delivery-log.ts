@@ -71,8 +71,9 @@ export class DeliveryLog {
   }
 
   /**
-   * Tracks a message from the first time that any node publishes or receives it. With proxy passing, a proxy publishes
-   * it again, and a message that an app sends only to a new subscriber is never published.
+   * Starts tracking a message, unless it is tracked already. Its publication alone is no reliable start: with proxy
+   * passing a proxy publishes it a second time, and a message that an app sends only to a new subscriber is never
+   * published. So the first publication or receipt at any node counts.
    */
   #sent(id: string, data: unknown, hops?: number): TrackedMessage {
     const tracked = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, deliveries: [] };

@@ -32,8 +32,9 @@ export interface Quality {
 /**
  * Lists a rumor's possible authors, all equally likely, by the strongest estimator. If a spy was on the stem (the
  * random walk before the flood), the suspect is the node that passed the rumor to the first spy. Otherwise it is the
- * node that began the flood, or with `stems` that node's neighbours, because hop counts and the topology reveal where a
- * flood began. A rumor that reached no spy and was never flooded has no suspects.
+ * node that began the flood, which hop counts and the topology reveal. If authors always hand their rumors to a proxy
+ * (`stems`), that node's neighbours are the suspects instead. A rumor that reached no spy and was never flooded has no
+ * suspects.
  */
 export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversary): readonly NodeIndex[] {
   const spied = rumor.stem.find(({ to }) => spies.has(to));
