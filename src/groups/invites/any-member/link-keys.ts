@@ -96,7 +96,7 @@ function isRemovedByInviter(members: MembershipLog, { inviter, count }: LinkKey,
 
 /**
  * The link keys by which this member would admit a newcomer now, or the reason why there are none.
- * @param places how many keys the link has. This member may not have received all their grants
+ * @param maxUses how many keys the link has. This member may not have received all their grants
  */
 export function offerOf(
   members: MembershipLog,
