@@ -43,8 +43,8 @@ export interface GossipConfig {
 }
 
 /**
- * The default config. `hear` and `tell` are the narrowest, because the defaults also replace saved values that this
- * code does not know.
+ * The default config. `hear` and `tell` default to the most restrictive policy, `mutuals`, because a default also
+ * replaces a saved value that this release does not understand.
  */
 export const DEFAULT_GOSSIP_CONFIG: GossipConfig = Object.freeze({
   hops: 1,
@@ -67,7 +67,7 @@ export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
   return maxHops as number;
 }
 
-/** The least `hops` with which passing hides an author. See test/rules.md#pass-needs-hops. */
+/** The least `hops` with which proxy passing hides an author. See test/rules.md#pass-needs-hops. */
 export const MIN_HOPS_TO_PASS = 2;
 
 /**
@@ -168,9 +168,9 @@ export function configInEffect(
 }
 
 /**
- * Converts the changed fields to their saved form. Releases without labels read an unknown `tell` as `mutuals`, which
- * may include more people. So a label is saved with `hops: 0`, which silences those releases, and the chosen hops move
- * to a field that they ignore.
+ * Converts the config fields that the user changed to their saved form. Older releases do not understand `tell: { label
+ * }` and read it as `mutuals`, which may include more people. So such a config is saved with `hops: 0`, under which
+ * those releases send nothing, and the user's real `hops` goes into a field that they ignore.
  */
 export function toSaved(chosen: unknown): unknown {
   if (labelOf(fieldOf(chosen, 'tell')) === undefined) return chosen;

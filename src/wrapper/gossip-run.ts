@@ -51,8 +51,9 @@ type Fact = Extract<Sign, { type: 'fact' }>;
 const NO_EFFECTS: readonly Effect[] = [];
 const CHOSEN: Effect = { type: 'report', report: { type: 'chosen' } };
 /**
- * The most ids of just-published rumors that are kept in a list, against which a received rumor is checked in place of
- * a second lookup in the seen-set (our choice: scanning this many ids takes less time than that lookup).
+ * The most ids in `#published`, the list of rumors that this node has just published. Before a received rumor is
+ * delivered, a scan of that list replaces a second duplicate check in the seen-set (our choice: scanning this many ids
+ * is still faster than the seen-set).
  */
 const MAX_PUBLISHED = 16;
 
@@ -63,10 +64,10 @@ export class GossipRun {
   readonly #intake: RumorValidator;
   readonly #unreadableHeld: readonly string[];
   /**
-   * A token that spares {@link receive} a second lookup in the seen-set. A received rumor is looked up when it arrives,
-   * and notes the current token. If the token is the same at delivery, the rumor is still new, unless its id is in
-   * `#published`, the short list of rumors that this node has published under this token. Every input of the gossip
-   * core replaces the token, except a received rumor and a publication that fits into that list.
+   * A version stamp that lets {@link receive} skip a second duplicate check in the seen-set. A rumor that is new when
+   * it arrives records the current stamp. If the stamp is unchanged when the rumor is delivered, the rumor is still
+   * new, unless this node has published it meanwhile, which the short list `#published` shows. Every input of the
+   * gossip core replaces the stamp, except a received rumor and a publication that fits into that list.
    */
   #since: object = {};
   #published: RumorId[] = [];
@@ -212,7 +213,8 @@ export class GossipRun {
   receive({ id, hops, had, newSince, verdict, body, size, isBlocked }: ReceivedRumor, bowl: Bowl): Effects {
     if (isBlocked) return undefined;
     const from = bowl.src;
-    // The exchange also delivers rumors that the agent already received as a proxy, or published itself.
+    // Check that the rumor is new to the agent, because the exchange also hands over rumors that the agent has already
+    // received during proxy passing, or has published itself.
     const isNew =
       (newSince === this.#since && !this.#published.includes(id)) ||
       (!had && bowl.seen(id)?.delivered !== true && !this.#core.isDelivered(id));
@@ -253,7 +255,8 @@ export class GossipRun {
     serving?: PeerId,
   ): readonly Effect[] {
     if (given.length === 0) return own?.(bowl) ?? NO_EFFECTS;
-    // Validate first: a failed event's effects are all dropped, but a step of the gossip core cannot be undone.
+    // Validate the inner agent's effects before any of them reaches the gossip core. If the event fails, the host drops
+    // all its effects, but a change to the core's state cannot be undone.
     const effects = bowl.check(given);
     const routed = routeEffects(effects, this.#settings, this.config, bowl, serving);
     const refusal = effects.find(isRefusal);

@@ -30,7 +30,7 @@ import type { Relaying } from './rumor-policy.ts';
 
 export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | 'maxQueuedBytes'> {
   readonly our: PeerId;
-  /** The most hops the code allows, 1 to 15. */
+  /** The highest hop limit that the app lets its users choose, 1 to 15. */
   readonly maxHops: number;
   /** The config given in code. */
   readonly given: GossipConfig;
@@ -39,7 +39,8 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
   /** The least `hops` with which `pass` may be on. @defaultValue 2 */
   readonly hopsToPass?: number;
   /**
-   * Whether a start saves the whole config, so that other values in later code change nothing for this user.
+   * Whether the agent saves its whole gossip config when it starts, so that this user keeps these settings even if a
+   * later version of the app has other defaults.
    * @defaultValue false
    */
   readonly pinConfig?: boolean;
@@ -221,8 +222,8 @@ export class GossipCore<Body> {
 
   #onConfigured(change: Partial<GossipConfig>): void {
     const before = this.#context.config;
-    // Merge into the saved fields, not into the config in effect: a saved value that this version of the app forbids
-    // must stay saved until the user changes that field.
+    // Merge the change into the config as it was saved, not into the config in effect. The two differ where this
+    // version of the app forbids a saved value, and such a value must stay on disk until the user changes that field.
     if (!this.#persist({ ...(this.#persisted as object | undefined), ...change })) return;
     this.#context.config = this.#inEffect().config;
     this.#useConfig();

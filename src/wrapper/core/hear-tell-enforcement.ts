@@ -60,9 +60,9 @@ export class HearTellEnforcement<Body> {
     const { outgoing: hearing, nowMs } = this.#context;
     if (!hearing.kicked(peer)) return;
     this.#context.notice({ name: 'kicked', peer, reason });
-    // If the peer's `tell` policy ended this node's subscription, subscribe again at once, unlike Urbit. A refused
-    // watch stays open, so the peer can accept it as soon as its policy allows. The retry is rate-limited, or a peer
-    // that keeps accepting and ending subscriptions could cause a busy loop.
+    // If the peer's `tell` policy ended this node's subscription, subscribe again at once, unlike Urbit. Even if the
+    // peer refuses the new request, the request stays open, so the peer can accept it as soon as its policy allows. The
+    // retry is rate-limited, or a peer that keeps accepting and ending subscriptions could cause a busy loop.
     const isFirst = Math.abs(nowMs - (this.#askedAgainMs.get(peer) ?? -Infinity)) >= KICKED_RETRY_MS;
     if (reason !== FORBIDDEN || !isFirst)
       return this.#context.emit({ type: 'SetTimer', timer: { of: 'hear', peer }, delayMs: KICKED_RETRY_MS });

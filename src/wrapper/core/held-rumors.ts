@@ -20,8 +20,8 @@ export interface HeldRumor<Body> {
   /** The proxy to which the rumor was passed. */
   successor: PeerId | undefined;
   /**
-   * The peers that passed the rumor here, or were passed it from here. It is not passed to them again, so every loop
-   * ends.
+   * The peers that handed the rumor to this node as a proxy, or to which this node handed it. None of them is chosen as
+   * its proxy again, so the rumor cannot circle for ever.
    */
   readonly tried: Set<PeerId>;
   /** The local agent has received or published the rumor, so it must not be delivered again. */
@@ -45,7 +45,10 @@ export interface HeldRoute {
   readonly proxy: PeerId | undefined;
 }
 
-/** The share of `maxHeld` and of `maxHeldBytes` that the rumors passed by one peer may take (our choice). */
+/**
+ * One peer's quota of the rumors that this node holds as a proxy, as a share of the limits on their number (`maxHeld`)
+ * and total size (`maxHeldBytes`) (our choice).
+ */
 const SHARE = 1 / 8;
 
 export interface HeldLimits {

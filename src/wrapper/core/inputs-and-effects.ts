@@ -22,7 +22,10 @@ export type RequestedOverlayRole = 'member' | 'leaf';
 
 /** Identifies a timer of the gossip core by the task to do when it fires. */
 export type Timer =
-  /** `hear`, `pals` and `overlay` retry the watch of a peer, a list of pals or the overlay. */
+  /**
+   * The three retry timers. `hear` subscribes again to a peer's rumors, `pals` to one of the pals agent's lists, and
+   * `overlay` to the topic's overlay neighbours.
+   */
   | { readonly of: 'hear'; readonly peer: PeerId }
   | { readonly of: 'pals'; readonly list: PalsList }
   | { readonly of: 'overlay' }
@@ -65,7 +68,7 @@ export type Input<Body> =
       readonly bytes: number;
       readonly hops?: number;
     }
-  /** The inner agent greets a new subscriber with a rumor. */
+  /** The inner agent's `onWatch` returned a rumor that is meant only for the new subscriber `to`. */
   | {
       readonly type: 'FirstAnswerGiven';
       readonly to: PeerId;
@@ -140,7 +143,8 @@ export type GossipEffect<Body> =
     }
   /**
    * Configures the exchange. `maxHops` bounds the hops that received rumors have left. `isSilent`: nothing is sent.
-   * `isDiscreet`: the senders of a rumor are soon forgotten. `isPublic`: anybody may subscribe.
+   * `isDiscreet`: to hide authors, the peer that sent each rumor is not written to disk, and is erased from memory
+   * within minutes. `isPublic`: anybody may subscribe.
    */
   | {
       readonly type: 'Relay';
@@ -175,7 +179,7 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetHeld'; readonly id: RumorId }
-  /** Sends a rumor only to the subscriber whose watch is being handled. */
+  /** Sends a rumor to one peer only: the new subscriber whose request to subscribe caused the current event. */
   | { readonly type: 'Answer'; readonly id: RumorId; readonly hops: number; readonly body: Body }
   /** Delivers a rumor to the inner agent, as an event of its own. */
   | { readonly type: 'Deliver'; readonly id: RumorId; readonly from: PeerId; readonly body: Body }
@@ -191,10 +195,16 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetQuarantined'; readonly id: RumorId }
-  /** Saves the config as the user chose it, even where this version of the app forbids a value. */
+  /**
+   * Saves the gossip config as the user chose it, including values that this version of the app forbids and so does not
+   * apply.
+   */
   | { readonly type: 'SaveConfig'; readonly config: unknown }
   | { readonly type: 'ReportConfig'; readonly config: GossipConfig }
-  /** Reports a publication. `passed`: it goes through a proxy first. `refused`: the pals that `tell` keeps out. */
+  /**
+   * Reports to the app that it published a rumor. `passed`: the rumor goes through a proxy first. `refused`: the pals
+   * to which it is not sent, because `tell` excludes them.
+   */
   | {
       readonly type: 'ReportPublished';
       readonly id: RumorId;

@@ -53,7 +53,10 @@ export class KnownPeers {
     return [...new Set(Object.values(this.#lists).flatMap((list) => [...list]))];
   }
 
-  /** Whether this node subscribes to the peer. Here `anybody` means the targets, leeches and neighbours. */
+  /**
+   * Whether the `hear` policy `whos` makes this node subscribe to the peer. For `hear`, the value `anybody` covers only
+   * the peers that this node knows of: targets, leeches and overlay neighbours.
+   */
   mayHear(whos: Whos, peer: PeerId): boolean {
     const isKnown = whos !== 'anybody' || Object.values(this.#lists).some((list) => list.has(peer));
     return isKnown && this.mayTell(whos, peer);

@@ -4,7 +4,10 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 
-/** One state for each peer that `hear` allows, so the number of pals and neighbours bounds its size. */
+/**
+ * Tracks this node's subscription to each peer that `hear` allows. The number of pals and neighbours therefore bounds
+ * its size.
+ */
 export class OutgoingWatches {
   /** The state of the subscription to each peer. `kicked` means that the peer ended it, and a retry is due. */
   readonly #states: Map<PeerId, 'watching' | 'kicked'> = new Map();

@@ -7,15 +7,18 @@ import type { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { GossipContext } from './gossip-context.ts';
 import type { RequestedOverlayRole, PalsList } from './inputs-and-effects.ts';
 
-/** The delay before retrying a refused watch of this node's pals agent or overlay (Urbit's value for pals). */
+/**
+ * The delay before subscribing again to this node's own list of pals or of overlay neighbours, after that subscription
+ * was refused (Urbit's value for pals).
+ */
 const LOCAL_RETRY_MS = 60_000;
 
 export class PeerSourceWatches<Body> {
   readonly #context: GossipContext<Body>;
   readonly #audience: HearTellEnforcement<Body>;
   /**
-   * The lists of the pals agent (`targets`, `leeches`) to which it refused a subscription, and whose retry timer is
-   * running.
+   * The lists of pals (`targets`, `leeches`) whose retry timer is running, because the pals agent refused this agent's
+   * subscription to them.
    */
   readonly #palsRetries: Set<PalsList> = new Set();
   /** The watch of the overlay was refused, and its retry timer is running. */

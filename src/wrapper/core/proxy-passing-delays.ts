@@ -6,7 +6,8 @@ import type { Random } from '../../base/random.ts';
 
 /**
  * The embargo, for which a node holds a passed rumor before it publishes the rumor itself, lasts 5 s plus 15 s on
- * average, and 110 s at most (our choice: it has to end before the exchange forgets which peers sent the rumor).
+ * average, and 110 s at most (our choice: when it ends, this node asks the exchange which peers have sent the rumor
+ * meanwhile, and the exchange may forget that after 120 s).
  */
 export const EMBARGO_MIN_MS = 5_000;
 export const EMBARGO_MEAN_MS = 15_000;
@@ -14,7 +15,7 @@ export const EMBARGO_MAX_MS = 110_000;
 
 /**
  * With proxy passing, outgoing rumors are delayed to hide their author: by 250 ms on average, at most 2 s (our choice:
- * one in 3,000 would wait longer).
+ * this cap shortens only one delay in 3,000).
  */
 export const LEAVE_MEAN_MS = 250;
 export const LEAVE_MAX_MS = 2_000;
@@ -31,7 +32,10 @@ export function leaveMs(random: Random): number {
   return Math.min(LEAVE_MAX_MS, exponentialMs(random, LEAVE_MEAN_MS));
 }
 
-/** Inverse transform sampling of an exponential distribution. The divisor is never 0, so the result is finite. */
+/**
+ * Draws an exponentially distributed delay, by inverse transform sampling. Adding 1 to the random number avoids a
+ * division by 0, so the delay is finite.
+ */
 function exponentialMs(random: Random, meanMs: number): number {
   return Math.round(Math.log(RANDOM_RANGE / (random.below(RANDOM_RANGE) + 1)) * meanMs);
 }

@@ -65,8 +65,9 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Whether the peer may pass one more rumor to this node. If not, it finds another proxy. Without a quota, a peer
-   * could force the early publication of held rumors by filling the capacity.
+   * Whether the peer is within its quota of rumors that this node holds as a proxy. If not, the peer finds another
+   * proxy. Without a quota, one peer could fill all the room for held rumors, and so force this node to publish others
+   * early.
    */
   admits(from: PeerId, bytes: number): boolean {
     return this.#held.admits(from, bytes);
@@ -86,7 +87,7 @@ export class ProxyPassing<Body> {
       rumor.deadlineMs = Math.max(rumor.deadlineMs, nowMs + EMBARGO_MIN_MS);
       this.#setEmbargo(rumor.id, rumor.deadlineMs);
     }
-    // The limits may have been lowered since the rumors were saved.
+    // The limits on the number and size of held rumors may have been lowered since the rumors were saved.
     this.#makeRoom(0);
   }
 
@@ -126,9 +127,10 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Stops holding a rumor once a published copy arrives. A copy from the proxy with less than half of the hops is
-   * ignored, because perhaps no other node received it. With more hops, forwarding that copy is enough (our choice: if
-   * all hops were required, one author in ten would also publish the rumor; with half, one in 200).
+   * Ends proxy passing for a held rumor once a flooded copy of it arrives. A copy from this node's own proxy is ignored
+   * if it has less than half of the held rumor's hops, because the proxy may have sent it to nobody else. With at least
+   * half, forwarding that copy spreads the rumor far enough (our choice: if the copy needed all the hops, one author in
+   * ten would time out and publish its own rumor; with half, one in 200 does).
    */
   publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
     const rumor = this.#held.get(id);
@@ -250,8 +252,8 @@ export class ProxyPassing<Body> {
 
   /**
    * Saves a rumor that is held for proxy passing, in a form that does not reveal its author. With `pass: 'stem'`, the
-   * flag that the local agent already has the rumor would reveal that, so it is saved as false. The price is that after
-   * a restart the agent receives its own rumor.
+   * flag `delivered` (the local agent already has the rumor) would give away that this node is the author, so it is
+   * saved as false. The price is that after a restart the agent receives its own rumor.
    */
   #save({ id, hops, successor, deadlineMs, delivered, body }: HeldRumor<Body>): void {
     this.#context.emit({

@@ -26,7 +26,8 @@ export const EPOCH_MIN_MS = 600_000;
 export const EPOCH_SPREAD_MS = 60_000;
 /**
  * With `pass: 'stem'`, each node draws its role anew about every ten minutes: one node in five publishes the rumors
- * passed to it, and the other four pass them on. That gives the probability of 0.8 in test/rules.md#stem.
+ * passed to it, and the other four pass them on. So each proxy passes a rumor on with probability 0.8, as
+ * test/rules.md#stem requires.
  */
 export const DIFFUSERS_ONE_IN = 5;
 /**
@@ -114,9 +115,9 @@ export class ProxySelector<Body> {
     if (stands && !tried.has(fixed)) return fixed;
     const chosen = this.#palsFirst(candidates.filter((peer) => !tried.has(peer)));
     const hasRoom = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
-    // Remember the chosen proxy as the fixed route for this sender's rumors, unless the sender has a usable route
-    // already. That route was then skipped only because this rumor has visited its proxy before, so the substitute
-    // serves this one rumor.
+    // Make the chosen peer the fixed proxy for all of this sender's rumors, unless the sender already has a usable
+    // fixed proxy. In that case the fixed proxy was skipped only because this rumor has already visited it, and the
+    // chosen peer replaces it for this one rumor.
     if (!stands && chosen !== undefined && hasRoom) epoch.successors.set(from, chosen);
     return chosen;
   }

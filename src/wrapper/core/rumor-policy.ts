@@ -45,12 +45,16 @@ export class RumorPolicy<Body> {
     this.#quarantine = new Quarantine(limits, quarantined);
   }
 
-  /** With `pass` on, forwarded rumors are delayed like own ones, so that timing does not reveal the author. */
+  /**
+   * Decides when a received rumor is forwarded. With `pass` on, it is delayed like this node's own rumors, so that
+   * timing does not reveal the author.
+   */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     const { config, random } = this.#context;
     if (!isRelayed(verdict)) return NEVER;
-    // If this node holds the same rumor for proxy passing, forward the received copy even without hops left. The copy
-    // may end the holding, and this node's subscribers may not get the rumor from any other node.
+    // If this node also holds the rumor for proxy passing, forward the received copy even if it has no hops left. Its
+    // arrival may make this node drop the held rumor without publishing it, and this node's subscribers may not get the
+    // rumor from any other node.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
     // Delay by at least 1 ms, so that peers cannot tell a forwarded rumor from this node's own. The exchange first
@@ -77,7 +81,10 @@ export class RumorPolicy<Body> {
     this.#context.emit({ type: 'ReportPublished', id, hops, body, passed, refused });
   }
 
-  /** Sends a greeting rumor to a new subscriber, if it has hops left. See test/rules.md#first-answers. */
+  /**
+   * Sends a new subscriber one of the rumors that the agent's `onWatch` returned for it, if the rumor has hops left.
+   * See test/rules.md#first-answers.
+   */
   firstAnswer({ to, id, seen, body }: In<Body, 'FirstAnswerGiven'>): void {
     const { config, maxHops } = this.#context;
     const isHidden = seen === undefined && this.#passing.has(id);
@@ -98,8 +105,8 @@ export class RumorPolicy<Body> {
    */
   poked({ id, from, hops: onWire, seen, verdict, bytes, body }: In<Body, 'RumorPoked'>): void {
     const { config, maxHops } = this.#context;
-    // Check whether this node has room to hold the sender's rumor before looking at whether it has seen the rumor, so
-    // that a refusal does not reveal that it has.
+    // Check for room to hold the rumor before checking whether it is a duplicate. In the other order, the reply would
+    // reveal to the sender whether this node had already seen the rumor.
     const hasRoom = config.pass === false || this.#passing.admits(from, bytes);
     if (!this.#context.mayHear(from) || config.hops === 0 || !hasRoom)
       return this.#context.emit({ type: 'Refuse', reason: REJECTED });

@@ -1,8 +1,9 @@
 /**
  * A call of a shared method: its payload on the wire, and its position in the total order of calls.
  *
- * The mark is the method's name. The payload is the map `{ count, nonce, data }`, signed like that of a `signed` mark
- * unless the caller hides with `pass`. `count` is a Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
+ * A call travels as a rumor whose mark is the method's name. Its payload is the map `{ count, nonce, data }`. The
+ * caller signs it, as for a mark declared `signed`, unless proxy passing (`pass`) is on to hide the author. `count` is
+ * a Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
  */
 import type { Bowl, Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
@@ -38,11 +39,14 @@ export interface Call {
   readonly isLocal?: true;
 }
 
-/** The data of a call's rumor, between the object's agent and the wrapper. */
+/**
+ * A method call in the form in which the object's agent hands it to `withGossip` for publishing, and receives it from
+ * there.
+ */
 export interface CallMessage {
   readonly count: number;
   readonly payload: Uint8Array;
-  /** The method's argument, for the app's streams. */
+  /** The method's decoded argument, which the app's streams of rumors show. */
   readonly data?: unknown;
 }
 
@@ -132,7 +136,11 @@ function bodySchema(argument: Schema): Schema {
   };
 }
 
-/** @returns the schema's output @throws Error with the schema's reason */
+/**
+ * Validates a value against a schema.
+ * @returns the schema's output
+ * @throws Error with the schema's reason
+ */
 export function checked(schema: Schema, data: unknown): unknown {
   const result = validate(schema, data);
   if (!result.ok) throw new Error(result.reason);

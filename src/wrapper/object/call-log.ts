@@ -1,9 +1,9 @@
 /**
  * The log of a wrapped object's calls and its latest snapshot, stored among the agent's saved values.
  *
- * Each call begins as a value of its own. A snapshot packs the calls that it covers into one segment, so a start reads
- * a few large values and decodes none of them. Packed calls stay: new subscribers need them, and so does the replay
- * after a call that sorts before the snapshot.
+ * Each call is first stored as a saved value of its own. Taking a snapshot packs the calls that it newly covers into a
+ * single saved value, called a segment, so a start reads a few large values and decodes none of them. Packed calls
+ * stay: new subscribers need them, and so does the replay after a call that sorts before the snapshot.
  */
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
@@ -13,7 +13,7 @@ import type { Call, CallPosition } from './call-codec.ts';
 
 const SNAPSHOT = '/object/snapshot';
 
-/** A checkpoint of a logged object: its state after all calls up to one position in their total order. */
+/** A snapshot of a logged object: its state after all calls up to one position in their total order. */
 export interface Snapshot {
   /** The position, in the total order, of the last call that the snapshot covers. */
   readonly last: CallPosition;
@@ -24,20 +24,20 @@ export interface Snapshot {
   /** The encoded state, so that each load decodes a copy of its own. */
   readonly state: Uint8Array;
   /**
-   * A second, newer checkpoint of the object, which shortens the replay at a start. The snapshot's own state is kept as
-   * well, because a call that arrives out of order may need a rollback to that older state.
+   * A newer copy of the object's state, which shortens the replay when the agent starts. The snapshot's own state is
+   * kept as well, because a call that arrives out of order may need a rollback to that older state.
    */
   readonly tip?: SnapshotTip;
 }
 
 /**
- * A second, newer checkpoint of a logged object: its state after the calls that its snapshot covers and some later
- * ones.
+ * A copy of a logged object's state that is newer than its snapshot, and is stored beside it to shorten the replay when
+ * the agent starts. It includes the snapshot's calls and some later ones.
  */
 export interface SnapshotTip extends Omit<Snapshot, 'tip' | 'version'> {
   /**
-   * The ids of the calls that this checkpoint covers beyond those of the snapshot. They are joined by commas, since one
-   * string decodes faster than a hundred.
+   * The ids of the calls that this newer copy of the object's state includes, and the snapshot does not. They are
+   * joined by commas, since one string decodes faster than a hundred.
    */
   readonly ids: string;
 }
@@ -125,8 +125,8 @@ export class CallLog {
   }
 
   /**
-   * Adds a second, newer checkpoint of the object to the stored snapshot. That is cheaper than taking a new snapshot,
-   * because no call has to be decoded.
+   * Saves a newer copy of the object's state (the tip) beside the stored snapshot. That is cheaper than taking a new
+   * snapshot, because no call has to be decoded.
    */
   addTip(tip: SnapshotTip): Effect {
     return save(SNAPSHOT, { ...this.#snapshot, tip });

@@ -23,7 +23,10 @@ import type { MaybePromise } from './maybe-promise.ts';
 /** The wire of the replay timer. Each out-of-order call resets it, so calls that arrive together share one replay. */
 const REPLAY_WIRE = '/object/replay';
 
-/** @returns the agent, the marks of its calls, and what `node.run` needs for `app.call` */
+/**
+ * Builds the agent that replicates a wrapped object.
+ * @returns the agent, the marks of its calls, and what `node.run` needs for `app.call`
+ */
 export function objectAgent(target: CheckedObject): {
   readonly agent: Agent;
   readonly marks: MarkCodec;
@@ -101,14 +104,17 @@ class ObjectRun {
     );
   }
 
-  /** Handles a remote call. It is logged even if the method throws, since it may succeed in its final position. */
+  /**
+   * Handles a call from another node. The call is logged even if the method throws, since it may succeed when it is
+   * replayed after earlier calls that arrive late.
+   */
   receive(sign: Sign, bowl: Bowl): MaybePromise<readonly Effect[]> {
     if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
     const { id, mark: method, by } = sign;
     const { count, payload } = sign.data as CallMessage;
-    // The call may go to new subscribers unless the seen-set says that it has no hops left, or it is delivered late
-    // after being set aside as unreadable. A rumor that this node holds as a proxy is not in the seen-set, and still
-    // has all its hops.
+    // Decide whether this call may later be sent to new subscribers. It may not if the seen-set says that it has no
+    // hops left, or if it comes out of quarantine (`replayed`). A call that is missing from the seen-set may be sent:
+    // this node holds it for proxy passing, so it still has all its hops.
     const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
     const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
     if (this.#log.has(call)) return [];

@@ -23,7 +23,10 @@ export type Calls<M> = {
   readonly [K in keyof M]: (...data: Argument<InputOf<M[K]>>) => Promise<void>;
 };
 
-/** Lets a node start from the object's stored state, in place of all its calls. A snapshot never leaves the node. */
+/**
+ * Saves and loads the object's state, so that a node can start from a snapshot instead of replaying all calls. A
+ * snapshot never leaves the node.
+ */
 export interface SnapshotOptions<State = unknown> {
   /** Returns all shared state of the object, as plain data. */
   save(): State;
@@ -58,7 +61,11 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
    * @defaultValue true
    */
   readonly replay?: boolean;
-  /** With `true`, each method gets the proven author as its second argument. Excludes `pass`. @defaultValue false */
+  /**
+   * With `true`, each method gets the verified author of the call as its second argument. It cannot be combined with
+   * `pass`, which hides the author.
+   * @defaultValue false
+   */
   readonly by?: By;
 }
 
@@ -77,7 +84,10 @@ export interface CheckedObject {
   readonly by: boolean;
 }
 
-/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+/**
+ * Validates the options of `withGossip` for an object, and captures the object's shared methods.
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`
+ */
 export function targetOf(object: object, given: unknown, rules: ObjectRules): CheckedObject {
   const isMap = typeof given === 'object' && given !== null && !Array.isArray(given) && Object.keys(given).length > 0;
   expect(isMap, 'methods', 'to give the schema of each shared method, as in { add: z.string() }', given);

@@ -20,18 +20,19 @@ export const SNAPSHOT_EVERY = 1_000;
 /** A snapshot leaves out this many of the newest calls, so that concurrent calls rarely sort before it (our choice). */
 export const SNAPSHOT_LAG = 100;
 /**
- * At a start, a snapshot is already due after this many calls: the start replays them anyway, and the snapshot spares
- * the next start that work (our choice).
+ * When the agent starts, a snapshot is already due after this many calls, which is fewer than usual. The start replays
+ * those calls anyway, and the snapshot spares the next start that work (our choice).
  */
 const SNAPSHOT_AT_START = 100;
 /**
- * A start that replays this many calls after a snapshot saves the resulting state as a {@link SnapshotTip}, for the
- * next start (our choice: about 2 ms of replay).
+ * If the agent replays at least this many calls after the snapshot when it starts, it saves the object's resulting
+ * state beside the snapshot ({@link SnapshotTip}), so that the next start can skip those calls (our choice: about 2 ms
+ * of replay).
  */
 export const TIP_AFTER = 25;
 /**
- * The largest object state that is saved as a second checkpoint between two snapshots. Saving a larger state again
- * costs more than the replay that it spares (our choice).
+ * The largest object state, in bytes, of which a newer copy is saved between two snapshots to speed up the next start.
+ * Saving a larger state would cost more than the replay that it spares (our choice).
  */
 export const MAX_TIP_BYTES: number = 16 * 1024;
 /**
@@ -52,13 +53,13 @@ const ENCODING = { encoding: 2 };
  */
 const appliedTo = new WeakMap<object, Set<string>>();
 
-/** The fields of a call that a replica needs. */
+/** The fields of a method call that {@link ObjectReplica} needs to order the call and apply it to the object. */
 export interface OrderedCall extends CallPosition {
   readonly method: string;
   readonly by?: PeerId;
   /**
-   * An identifier of the call that stays the same on this device. It is set for calls in a group, whose `id` contains
-   * the author's id, which can change when two groups merge.
+   * Identifies the call when checking whether it has already been applied. It is set only for calls in a group, whose
+   * `id` will not do: `id` contains the author's id, which can change when two groups merge.
    */
   readonly key?: string;
 }
@@ -73,8 +74,8 @@ export interface ReplicaLog<Call> {
   flush?(): void;
   unpacked(): readonly Call[];
   /**
-   * Adds a second, newer checkpoint of the object to the stored snapshot. Such a checkpoint is saved only if the call
-   * log implements both `addTip` and `besides`.
+   * Saves a newer copy of the object's state (the tip) beside the stored snapshot, to shorten the replay at the next
+   * start. Tips are used only if the call log implements both `addTip` and `besides`.
    */
   addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
@@ -86,17 +87,23 @@ export interface ReplicaLog<Call> {
 interface Rewound<Call> {
   /** The calls to apply, in order. */
   readonly calls: readonly Call[];
-  /** The snapshot, or the newer checkpoint beside it, that the object has loaded; absent if it has loaded neither. */
+  /**
+   * The saved state that the object has loaded: the snapshot, or the newer copy of the state that is stored beside it.
+   * Absent if the object has loaded none.
+   */
   readonly from?: Pick<Snapshot, 'last' | 'state'>;
   /**
-   * Set if the object has loaded a checkpoint that is newer than the snapshot: the ids of the calls between the two,
-   * which need no replay.
+   * Set if the object has loaded a saved state that is newer than the snapshot. It lists the ids of the calls that this
+   * state includes and the snapshot does not, which need no replay.
    */
   readonly skipped?: readonly string[];
 }
 
 interface Codec<Call> {
-  /** @throws Error if this version of the app does not accept the call */
+  /**
+   * Decodes the argument with which to call the object's method.
+   * @throws Error if this version of the app does not accept the call
+   */
   argumentOf(call: Call): unknown;
 }
 
@@ -123,7 +130,7 @@ export class ObjectReplica<Call extends OrderedCall> {
   #takesSnapshots: boolean;
   /**
    * True until the first replay since the agent started has rolled the object back. Only that replay may begin at the
-   * checkpoint that is newer than the snapshot (the tip).
+   * tip, a saved copy of the object's state that is newer than the snapshot.
    */
   #isStart = true;
   /** A cancellation token. Replacing it ends a replay that still waits for a method's promise. */
@@ -240,9 +247,9 @@ export class ObjectReplica<Call extends OrderedCall> {
   }
 
   /**
-   * Lets the replay at startup begin at the tip, a second checkpoint of the object that is newer than the snapshot.
-   * Returns `undefined` if there is no usable tip. A tip is unusable if a call that it lacks sorts before it, or if
-   * this replay has to take a new snapshot, which would lie before the tip.
+   * Lets the replay at startup begin at the tip, a saved copy of the object's state that is newer than the snapshot.
+   * Returns `undefined` if there is no usable tip. A tip is unusable if it lacks a call that sorts before its last
+   * call, or if this replay has to take a new snapshot, which needs an older state than the tip's.
    */
   #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
     if (!this.#isStart || tip === undefined) return undefined;
@@ -266,15 +273,15 @@ export class ObjectReplica<Call extends OrderedCall> {
       const state = encodeState(this.#target.snapshot!.save());
       const tip: SnapshotTip = { last: { count, id }, clock: this.clock, state, ids };
       if (state.length > MAX_TIP_BYTES) return;
-      // If this replay took the snapshot, the call log has not stored it yet. Then build the effect that saves the
-      // snapshot again, now with the newer checkpoint (`tip`). `effects` already move the snapshot's calls, so only
-      // that last effect is needed.
+      // The newer copy of the state (`tip`) is stored in the same saved value as the snapshot. If this replay has just
+      // taken the snapshot, the call log does not have it yet, so `pack` builds that value. Only the last effect of
+      // `pack`, which saves the value, is needed: the others are already in `effects`.
       const saved =
         snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
       effects.push(bowl.check([...effects, saved]).at(-1)!);
     } catch {
-      // Ignore the error: this extra checkpoint only saves time, and the next start replays the calls instead. The next
-      // snapshot meets the error again, and reports it.
+      // Ignore the failure to save a newer copy of the object's state. The copy only saves time, and the next start
+      // replays the calls instead. The next snapshot meets the error again, and reports it.
     }
   }
 
@@ -285,8 +292,8 @@ export class ObjectReplica<Call extends OrderedCall> {
     const outdated = from === undefined ? this.#log.snapshot : undefined;
     if (outdated === undefined)
       return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
-    // The new snapshot must cover at least the calls of the one it replaces, since the call log has already archived
-    // those with the old snapshot.
+    // The new snapshot must cover at least the calls that the old snapshot covers, since the call log has already moved
+    // those calls into batches, and a replay from a snapshot does not read the batches.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);
   }

@@ -1,7 +1,7 @@
 /**
- * Encodes the state of a wrapped object so that it comes back exactly. The payload encoding is canonical: it sorts
- * keys, drops `undefined`, and copies an object that is referenced twice. A method can observe each of those
- * differences, so a node that loaded such a state would diverge from those that replay the calls.
+ * Encodes the state of a wrapped object so that it comes back exactly. The canonical CBOR that encodes messages is not
+ * exact enough: it sorts keys, drops `undefined`, and copies an object that is referenced twice. A method can observe
+ * each of those differences, so a node that loaded such a state would diverge from those that replay the calls.
  */
 import { assert, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';

@@ -25,13 +25,15 @@ export interface ReceivedRumor extends ReadRumor {
   /** The hops that the rumor has left at this node. */
   readonly hops: number;
   /**
-   * The agent already had the rumor on arrival, as one held for proxy passing. This is noted on arrival, because the
-   * node may stop holding the rumor before this copy is delivered.
+   * True if, when this copy arrived, the node was holding the rumor for proxy passing and the agent had already
+   * received it. This is recorded on arrival, because the node may stop holding the rumor before this copy is
+   * delivered.
    */
   readonly had: boolean;
   /**
-   * Set if the rumor was new when it arrived: a token that `GossipRun` replaces at events that may make the rumor
-   * known. If the token is still the same at delivery, no second lookup in the seen-set is needed.
+   * Set if the rumor was not a duplicate when it arrived: the version stamp that `GossipRun` had at that moment.
+   * `GossipRun` replaces its stamp at events that may add the rumor to the seen-set, so an unchanged stamp at delivery
+   * saves a second duplicate check.
    */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
@@ -56,8 +58,8 @@ export class RumorValidator {
 
   /**
    * Validates a rumor inside a frame, which is overwritten after this call.
-   * @param newSince if the rumor is new, a token by which its delivery can tell that it is still new without a second
-   *   lookup in the seen-set
+   * @param newSince set if the rumor is not a duplicate: the caller's current version stamp, which is stored with the
+   *   rumor so that its delivery can skip a second duplicate check ({@link ReceivedRumor.newSince})
    */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,

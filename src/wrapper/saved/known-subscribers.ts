@@ -11,7 +11,10 @@ export function hasSubscribed({ saved }: Bowl, peer: PeerId): boolean {
   return saved.has(SUBSCRIBER_KEYS.of(peer));
 }
 
-/** Notes a subscriber. At the bound it forgets a stranger if there is one, so strangers cannot push out pals. */
+/**
+ * Records on disk that a peer has subscribed. If `MAX_KNOWN_SUBSCRIBERS` are already recorded, a peer that is not a pal
+ * is evicted first, and only a pal may evict another pal.
+ */
 export function noteSubscriber(bowl: Bowl, peer: PeerId, isPal: (peer: PeerId) => boolean): readonly Effect[] {
   if (hasSubscribed(bowl, peer)) return [];
   const note = save(SUBSCRIBER_KEYS.of(peer), true);

@@ -1,6 +1,7 @@
 /**
- * The paths at which the node reads the state of `withGossip` with a peek, a read-only query to an agent. They are
- * apart from reserved-wires-and-keys.ts, because every browser bundle loads these paths, even one without `withGossip`.
+ * The paths at which the node reads the state of `withGossip` with a peek, a read-only query to an agent. They have a
+ * file of their own, separate from the other reserved names in reserved-wires-and-keys.ts, because every browser bundle
+ * loads these paths, even one without `withGossip`.
  */
 import type { Path } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';
