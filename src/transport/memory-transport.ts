@@ -240,8 +240,8 @@ class MemoryConnection implements Connection {
     this.#closing = true;
     this.#paused = false;
     this.#other.#take(END);
-    // If this end never had a listener, the read discards the inbox, so that it reaches the other end's end-of-stream
-    // marker.
+    // Closing completes only when this end reads the other end's end-of-stream marker. If this end never had a
+    // listener, `read` discards the messages in the inbox to get to that marker.
     this.#network.schedule(() => this.read());
   }
 

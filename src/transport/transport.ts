@@ -20,8 +20,8 @@ export interface Connection {
   /** Bytes given to `send` that the system has not taken yet. */
   readonly bufferedBytes: number;
   /**
-   * The longest message to send, if each message leaves in one piece and a longer one may not pass some proxies. Absent
-   * if the length does not matter.
+   * The longest message that callers should send. It is set if the connection cannot fragment messages, and some
+   * proxies on the way may reject longer ones. Absent if the length does not matter.
    */
   readonly safeMessageBytes?: number | undefined;
   /**
@@ -73,7 +73,10 @@ export interface ConnectionListener {
 export interface Visitor {
   readonly path: string;
   readonly remoteHost: string;
-  /** Whether a web page dials. A browser opens one connection to a host at a time, so a pending dial blocks others. */
+  /**
+   * Whether the dial comes from a web page. A browser opens one connection to a host at a time, so leaving this dial
+   * pending blocks that browser's other dials to this node.
+   */
   readonly isPage?: boolean;
   /**
    * Accepts the dial.

@@ -28,7 +28,10 @@ export interface Address {
   readonly port: number | undefined;
   /** The peer that must answer at this address. */
   readonly peer?: PeerId;
-  /** A part of a multiaddr that hearsay does not use: `/p2p/…`, or the port behind a `dnsaddr`. */
+  /**
+   * If the address was given as a multiaddr, the part of it that hearsay does not use: a libp2p peer id (`/p2p/…`), or
+   * a port that follows a `dnsaddr` name.
+   */
   readonly ignored?: string;
 }
 
@@ -83,7 +86,8 @@ function fromUrl(url: string, text: string): Address {
   if (peer !== '' && !isPeerId(peer)) throw bad('to have a peer id of 64 hex digits behind `#`', text);
 
   const path = parsed.pathname === '/' ? '' : parsed.pathname;
-  // A libp2p multiaddr without a host, such as `/unix/…`, may lead to a socket of this machine.
+  // A libp2p multiaddr without a host, such as `/unix/…`, may lead to a socket of this machine, so it counts as
+  // `localhost`.
   const host = scheme === 'libp2p' && path !== '' ? (MULTIADDR_HOST.exec(path)?.[1] ?? 'localhost') : parsed.hostname;
   return {
     url: `${scheme}://${parsed.host}${path}`,
@@ -134,8 +138,8 @@ const PRIVATE_RANGES: readonly (readonly [Range, PrivateNetwork])[] = [
   [range('224.0.0.0', 3), 'nowhere'], // multicast, reserved, broadcast
   [range('::', 128), 'nowhere'],
   [range('::1', 128), 'loopback'],
-  // Other forms of IPv4 addresses, private ones among them: compatible (RFC 4291), translated (RFC 2765), 6to4 (RFC
-  // 7526).
+  // The next three IPv6 ranges embed an IPv4 address, which may be a private one, so none of them counts as public:
+  // IPv4-compatible (RFC 4291), IPv4-translated (RFC 2765) and 6to4 (RFC 7526).
   [range('::', 96), 'nowhere'],
   [range('::ffff:0:0:0', 96), 'nowhere'],
   [range('2002::', 16), 'nowhere'],
@@ -197,7 +201,7 @@ function twoBytes(group: number): string {
   return `${group >> 8}.${group & 0xff}`;
 }
 
-/** Sockets report link-local peers with their interface: `fe80::1%eth0`. */
+/** Strips the network interface that sockets append to a link-local address, as in `fe80::1%eth0`. */
 function withoutZone(host: string): string {
   return host.replace(/%.*$/, '');
 }

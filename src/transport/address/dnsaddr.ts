@@ -11,7 +11,10 @@ import type { Address } from './address.ts';
  * The most addresses that one `dnsaddr` name resolves to, including those of the nested `dnsaddr` names in its records.
  */
 const MAX_ADDRESSES = 16;
-/** The most DNS names to look up for one `dnsaddr` address, whose records may name others. Public ones need five. */
+/**
+ * The most DNS names to look up for one `dnsaddr` address, whose records may name others. Resolving the `dnsaddr`
+ * addresses in public use takes five look-ups.
+ */
 const MAX_NAMES = 16;
 /** Timeout of each of the two attempts at a DNS query. */
 const ANSWER_TIMEOUT_MS = 2_500;

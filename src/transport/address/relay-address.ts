@@ -26,8 +26,8 @@ export function relayAddress(address: string, call: string): string {
 }
 
 /**
- * Returns the end of an address or path that leads to a circuit relay (`/wait`, `/to/<reservation id>`) or to a node's
- * listener for the local network (`/near/<key>`). Returns "" if there is no such suffix.
+ * Returns the suffix by which an address or URL path leads to a circuit relay (`/wait`, `/to/<reservation id>`) or to a
+ * node's listener for the local network (`/near/<access key>`). Returns "" if there is no such suffix.
  */
 export function pathSuffixIn(address: string): string {
   return PATH_SUFFIX.exec(address)?.[0] ?? '';

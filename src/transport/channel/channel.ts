@@ -78,8 +78,9 @@ export interface ChannelOptions {
 type State = 'handshake' | 'admission' | 'open' | 'closing' | 'closed';
 
 /**
- * Unacknowledged bytes on a relayed connection above which the channel pings, to learn that the peer has read them.
- * Larger than a ping, or two idle peers would ping each other for ever.
+ * On a relayed connection, the channel sends a ping once more than this many sent bytes are unacknowledged, because the
+ * pong proves that the peer has read them. The threshold must exceed the size of a ping, or two idle peers would ping
+ * each other for ever.
  */
 const ASK_FROM_BYTES = 512;
 
@@ -106,8 +107,8 @@ export class SecureChannel {
   #askedAtMs: number | undefined;
   #rttMs: number | undefined;
   /**
-   * `#sentBytes` at the time of the latest ping. The pong proves that the peer has read that many bytes, so the value
-   * then moves to `#readBytes`.
+   * The total of bytes sent when the latest ping left. The pong proves that the peer has read that many bytes, and the
+   * number is then copied to `#readBytes`.
    */
   #askedBytes = 0;
   #readBytes = 0;

@@ -5,7 +5,8 @@ export interface ChannelFault {
   /**
    * A stable reason code. Before authentication: `bad-certificate`, `clock-skew`, `not-hearsay`, `refused`, `self`,
    * `wrong-key` (the network's password), `wrong-network`, `wrong-peer`, `wrong-version`. After it: a `FrameFault`, or
-   * `bad-seal`. At any time: the reason with which the transport or one side closed the channel.
+   * `bad-seal` (a frame failed to decrypt). At any time: the reason with which the transport or one side closed the
+   * channel.
    */
   readonly reason: string;
   /** The peer's own reason, if `reason` is `refused`. */

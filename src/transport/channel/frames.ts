@@ -23,8 +23,8 @@ import { NONE, TAG_BYTES } from './noise-state.ts';
 export const MAX_FRAME_BYTES: number = MAX_SEALED_BYTES - TAG_BYTES;
 
 /**
- * Messages longer than this are cut into chunks, which the receiver must copy to reassemble. At this size a message of
- * 16 KiB stays whole, which halves its cost.
+ * Messages longer than this are cut into chunks, which the receiver must copy to reassemble. The threshold is high
+ * enough that a message of 16 KiB stays whole, which makes that message half as costly to process.
  */
 export const CHUNK_BYTES: number = 32 * 1024;
 
@@ -196,7 +196,8 @@ export class ChannelFrameReader {
       const start = at + (header < 0x80 ? 1 : header < 0x4000 ? 2 : MAX_HEADER_BYTES);
       const end = start + (header >>> KIND_BITS);
       if (header < 0 || end > frame.length) return { ok: false, reason: 'bad-length' };
-      // A plain view, because `subarray` of a Buffer takes 50 % longer.
+      // Build the view of the record with the `Uint8Array` constructor, because `subarray` of a Buffer takes 50 %
+      // longer.
       const next = this.#record(
         header & KIND_MASK,
         new Uint8Array(frame.buffer, frame.byteOffset + start, end - start),

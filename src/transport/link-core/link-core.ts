@@ -4,9 +4,10 @@
  * docs/protocol/links.md.
  *
  *   - Duplicate connections: a direct one wins over a relayed one. Otherwise the newer one wins if the same side
- *     dialled both, or if the older one is past 5 s (the peer restarted). Otherwise the one that the smaller id dialled
- *     wins. The peer with the smaller id decides, and sends goaway `duplicate` on the loser. The other peer only
- *     predicts the result by the same rule: two deciders with two clocks would sometimes drop both.
+ *     dialled both, or if the older one has been open for 5 s (the peer restarted). Otherwise the winner is the one
+ *     dialled by the peer with the smaller id. The peer with the smaller id decides, and sends goaway `duplicate` on
+ *     the loser. The other peer only predicts the result by the same rule: two deciders with two clocks would sometimes
+ *     drop both.
  *   - Graceful close: a peer that sends goaway has sent everything, and keeps reading. Once both sides have sent it the
  *     connection closes, so nothing is lost. A connection is cut after 2 s, or after 30 s if the link has migrated to
  *     another one.
@@ -26,8 +27,8 @@ import { checkBuffer, checkIntervalMs, checkSilence, DRAIN_POLL_MS, restartClock
 import type { Finding } from './liveness.ts';
 
 /**
- * How long a link may be silent after this machine woke up or changed networks (our choice: five slow round trips, so
- * that a new link is there within 5 s).
+ * How long a peer may take to answer a ping after this machine woke up or changed networks, before its link counts as
+ * dead (our choice: five slow round trips, yet short enough that a dead link is replaced within 5 s).
  */
 const WAKE_TIMEOUT_MS = 1_500;
 
@@ -35,7 +36,7 @@ export class LinkCore {
   readonly #context: LinkContext;
   readonly #duplicates: DuplicateConnections;
   #lastId = 0;
-  /** When the timer that was last set fires. */
+  /** The monotonic time at which the link core's timer is set to fire. */
   #timerMs = Infinity;
 
   /** @param needOf ranks the link to a peer for eviction. Called only when links or relay circuits run short. */
@@ -115,7 +116,8 @@ export class LinkCore {
     const { connections, limits, closing, nowMs } = this.#context;
     const ofPrefix =
       hostPrefix === '' ? 0 : connections.in('accepted').filter((other) => other.hostPrefix === hostPrefix).length;
-    // All callers through one relay share `maxHalfOpenPerPrefix` handshake slots, so one caller may take only half.
+    // All callers that come through one relay share `maxHalfOpenPerPrefix` pending handshakes. A relayed caller's
+    // address range may use only half of those, which leaves room for the relay's other callers.
     const hasRoom = ofPrefix < limits.maxHalfOpenPerPrefix * (relayHost === undefined ? 1 : 1 / 2);
     if (closing || !hasRoom)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });
@@ -130,7 +132,8 @@ export class LinkCore {
   #halfOpenToEvict(relayHost: string | undefined): readonly ConnectionState[] {
     const { connections, limits } = this.#context;
     const halfOpen = connections.in('accepted');
-    // A relay may lie about its callers, so all its connections share the slots of one address range.
+    // A relay may lie about its callers' addresses, so all connections through it count as one address range for the
+    // limit on pending handshakes.
     const ofRelay = relayHost === undefined ? [] : halfOpen.filter((other) => other.relayHost === relayHost);
     if (ofRelay.length >= limits.maxHalfOpenPerPrefix) return ofLargestOwner(ofRelay, (other) => other.hostPrefix);
     return halfOpen.length >= limits.maxHalfOpen ? ofLargestOwner(halfOpen, rangeOf) : [];

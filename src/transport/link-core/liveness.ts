@@ -28,9 +28,9 @@ export function checkIntervalMs({ heartbeatMs, stalledMs }: LinkLimits): number 
 }
 
 /**
- * Restarts a connection's timeouts after a late check: the event loop was blocked, so the peer's answers may still be
- * in the sockets (js-libp2p #3504). If no new frame has arrived, the next check pings at once: in a hidden tab every
- * check is late, and a relay closes a circuit that stays silent.
+ * Restarts a connection's timeouts when the periodic liveness check has run late. The event loop was blocked then, so
+ * the peer's answers may still be unread in the sockets (js-libp2p #3504). If no new frame has arrived, the next check
+ * pings at once, because in a hidden browser tab every check is late, and a relay closes a circuit that stays silent.
  */
 export function restartClocks(connection: ConnectionState, nowMs: number): void {
   connection.heardAtMs = -Infinity;

@@ -26,7 +26,7 @@ export class ReorderBuffer {
   readonly #early = new Map<number, Uint8Array>();
   #earlyBytes = 0;
 
-  /** Bytes of buffered out-of-order messages, including their overhead. */
+  /** Bytes of buffered out-of-order messages, plus a fixed overhead (`HEAD_BYTES`) for each message. */
   get earlyBytes(): number {
     return this.#earlyBytes;
   }

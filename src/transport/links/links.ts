@@ -171,8 +171,8 @@ export class Links {
   async #dial(address: string, peer: PeerId | undefined, vet: boolean): Promise<PeerId> {
     if (peer === this.#options.identity.id) throw handshakeError({ reason: 'self' }, address);
     if (peer !== undefined && this.isUp(peer)) return peer;
-    // Concurrent dials of the same address and peer are merged, because an overlay may need a pal that is already being
-    // dialled.
+    // Concurrent dials of the same address and peer are merged, because a topic's overlay may ask for a link to a pal
+    // while that pal is already being dialled.
     const aim = `${address.replace(/#.*/, '')} ${peer} ${vet}`;
     const known = this.#dials.get(aim);
     if (known !== undefined) return known;
@@ -393,8 +393,9 @@ export class Links {
     if (peer === undefined || link === undefined) return;
     const arrival = link.order.received(id, message);
     if (arrival === 'next') return this.#deliver(peer, link, message);
-    // A connection whose messages arrive ahead of their sequence is paused below. In browsers some connections cannot
-    // be paused, so the reorder buffer also has a limit.
+    // This message overtook earlier ones that are still on the link's previous connection, or it reuses a sequence
+    // number, which ends the link. An early message is buffered, and its connection is paused. Browsers cannot pause
+    // some connections, so the link also ends if the reorder buffer grows too large.
     if (arrival === 'again' || link.order.earlyBytes > this.#options.limits.maxStalledBytes)
       return this.#call({ type: 'DisconnectRequested', peer, reason: LOST });
     channel?.hold(true);

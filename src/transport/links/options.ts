@@ -57,8 +57,8 @@ export interface LinksOptions {
   /** The known addresses of a peer, the most promising first. */
   readonly addressesOf: (peer: PeerId) => readonly string[];
   /**
-   * Whether we may dial an address that our user did not name, to reach that peer. `admits` then checks each IP address
-   * that its name resolves to. Allows all by default.
+   * Decides whether this node may dial `url`, an address that its user did not name, to reach `peer`. The result may
+   * include a function, `admits`, that checks each IP address to which the host name resolves. Allows all by default.
    */
   readonly vet?: (peer: PeerId | undefined, url: string) => Vetted;
   /**

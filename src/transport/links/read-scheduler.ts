@@ -13,8 +13,9 @@ import type { Connection, ConnectionListener } from '../transport.ts';
  */
 const TURN_MS = 10;
 /**
- * The scheduler resets its time budget in the next event-loop turn only once message handlers have used this much time.
- * A smaller amount stays on the account, so that a quiet node does not schedule a callback for each message.
+ * The scheduler arranges to reset its time budget in the next event-loop turn only once message handlers have used this
+ * much time. Less than that carries over to later turns, so that a quiet node does not schedule a callback for each
+ * message.
  */
 const CARRY_OVER_MS = 1;
 
@@ -23,7 +24,7 @@ interface Reader {
   readonly isFriend: () => boolean;
   /** Deferred deliveries, oldest first. They are few, because the connection is paused. */
   readonly waiting: (() => void)[];
-  /** Time that the connection's messages took in turn number `turn`. */
+  /** The time spent handling this connection's messages during the event-loop turn whose number is in `turn`. */
   usedMs: number;
   turn: number;
 }
@@ -31,7 +32,7 @@ interface Reader {
 export class ReadScheduler {
   readonly #waiting = new Set<Reader>();
   #turn = 0;
-  /** Time that the messages of all connections took in the current turn. */
+  /** The time spent handling the messages of all connections in the current event-loop turn. */
   #usedMs = 0;
   #isScheduled = false;
 

@@ -1,7 +1,7 @@
 /**
  * Source address validation at the UDP port of an `rtc://` listener. The source of a UDP packet can be spoofed, so each
- * caller must first answer a STUN request sent to its address. Until then it costs 12 random bytes and one of
- * {@link MAX_CHALLENGES} slots, and no native code sees its packets.
+ * caller must first answer a STUN request sent to its address. Until then this node spends only 12 random bytes and one
+ * of {@link MAX_CHALLENGES} table entries on the caller, and no native code sees its packets.
  */
 import { randomBytes } from 'node:crypto';
 import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
@@ -17,7 +17,7 @@ import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stu
 export const MAX_CHALLENGES = 1_024;
 /**
  * The most callers that have proved their source address but whose connection is not open yet: in all, and from one
- * address range. The bounds equal those for half-open links.
+ * address range. The numbers are the same as the default limits on connections with an unfinished Noise handshake.
  */
 const MAX_OPENING = 64;
 const MAX_OPENING_PER_RANGE = 8;
@@ -25,7 +25,7 @@ const MAX_OPENING_PER_RANGE = 8;
 export interface UdpSender {
   readonly host: string;
   readonly port: number;
-  /** The local address to which the sender wrote, if known. */
+  /** The IP address of this machine at which the sender's packet arrived, if known. */
   readonly asked?: string | undefined;
 }
 

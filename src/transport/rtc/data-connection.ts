@@ -18,7 +18,10 @@ const BYE = 'bye';
 /** How long the other end may take to answer a {@link BYE}. */
 const CLOSE_TIMEOUT_MS = 10_000;
 
-/** The underlying data channel. It calls {@link DataConnection.opened}, `received` and `lost`. */
+/**
+ * The WebRTC data channel under a {@link DataConnection}. It reports its events by calling that connection's methods
+ * `opened`, `received` and `lost`.
+ */
 export interface DataChannelPort {
   send(message: Uint8Array | string): void;
   /** Closes the channel and its peer connection. Safe to call twice. */

@@ -104,7 +104,8 @@ export function reply(socket: Socket, packet: Buffer, { host, port }: UdpSender)
   try {
     socket.send(packet, port, host, ignore);
   } catch {
-    // A spoofed source may have port 0, which Node refuses.
+    // Ignore the error. A packet with a spoofed source may claim port 0, and Node throws when asked to send a reply
+    // there.
   }
 }
 

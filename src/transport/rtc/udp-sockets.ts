@@ -37,13 +37,16 @@ export class UdpSockets {
     follow();
   }
 
-  /** @throws NodeJS.ErrnoException */
+  /**
+   * Opens a UDP port at `host`, or at all local addresses if `host` is a wildcard.
+   * @throws NodeJS.ErrnoException
+   */
   static async open(host: string, port: number): Promise<UdpSockets> {
     const first = await bind(host, port);
     if (host !== '0.0.0.0' && host !== '::') return new UdpSockets(first, () => []);
-    // The exclusive bind above proved that no other program has the UDP port, which is now bound again with `reuseAddr`
-    // to share it with one socket for each local IP address. A bind with `reuseAddr` alone would not have noticed
-    // another program.
+    // The first socket was bound exclusively, which proved that no other program has this UDP port. Now close it and
+    // bind the port again with `reuseAddr`, so that one socket for each local IP address can share it. Binding with
+    // `reuseAddr` from the start would not have noticed another program.
     const { port: free } = first.address();
     await new Promise<void>((resolve) => first.close(resolve));
     const hosts = (): readonly string[] => localHosts().filter((own) => host === '::' || isIPv4(own));
@@ -98,7 +101,10 @@ function typeOf(host: string): 'udp4' | 'udp6' {
   return isIPv6(host) ? 'udp6' : 'udp4';
 }
 
-/** @throws NodeJS.ErrnoException */
+/**
+ * Creates a UDP socket, and resolves once it is bound.
+ * @throws NodeJS.ErrnoException
+ */
 function bind(host: string, port: number, reuseAddr = false): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = createSocket({ type: typeOf(host), reuseAddr });

@@ -65,7 +65,10 @@ export interface WebResponse {
 export type WsRefusal =
   'accept-failed' | 'bad-http' | 'bad-upgrade' | 'foreign-page' | 'other-protocol' | 'plain-http' | 'too-many-sockets';
 
-/** @throws HearsayError `HEARSAY_BAD_ADDRESS` */
+/**
+ * Parses an address, which must begin with `ws://` or `wss://`.
+ * @throws HearsayError `HEARSAY_BAD_ADDRESS`
+ */
 export function wsAddress(text: string): Address {
   const address = parseAddress(text);
   if (address.scheme === 'ws' || address.scheme === 'wss') return address;

@@ -76,7 +76,7 @@ export class WsConnection implements Connection {
     this.#queue(message.buffer === scratch.buffer ? message.slice() : message);
   }
 
-  /** Sends through `ws`, which keeps the bytes until the system has taken them. */
+  /** Sends a message through the `ws` package, which buffers the bytes until the operating system has taken them. */
   #queue(message: Uint8Array): void {
     if (message.length > MAX_WS_FRAME_BYTES) this.#hold();
     // Send a long message in fragments, because some HTTP proxies cut a connection at long WebSocket frames. The

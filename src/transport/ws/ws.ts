@@ -27,8 +27,8 @@ import { WsConnection } from './ws-connection.ts';
 
 const DEFAULT_MAX_SOCKETS = 1024;
 /**
- * The share of `maxSockets` that may be sockets which have not upgraded yet (our choice: the default leaves room for
- * three times `limits.maxLinks`).
+ * The share of `maxSockets` that sockets may take before they have upgraded from HTTP to WebSocket (our choice: with
+ * the default `maxSockets`, the remaining sockets are three times the default `limits.maxLinks`).
  */
 const PENDING_UPGRADE_SHARE = 1 / 4;
 
@@ -48,9 +48,9 @@ const SOCKET_OPTIONS = {
 };
 
 /**
- * Limits of the HTTP request that opens a connection, in ms and bytes. The times are far below Node's defaults of 60 s,
- * 300 s and 30 s. The header size stays at Node's default, because a browser also sends the cookies of other servers on
- * this host.
+ * Limits of the HTTP request that opens a connection, in ms and bytes. The three times are far below Node's defaults:
+ * 60 s for the headers, 300 s for the whole request, and 30 s between checks of those timeouts. The header size stays
+ * at Node's default, because a browser also sends the cookies of other servers on this host.
  */
 const HTTP_OPTIONS = {
   headersTimeout: 5_000,
@@ -73,7 +73,7 @@ const loadWs = lazily(() => import('ws'));
 export function wsTransport(options: WsTransportOptions = {}): Transport {
   const { maxSockets = DEFAULT_MAX_SOCKETS } = options;
   expect(Number.isSafeInteger(maxSockets) && maxSockets >= 1, 'maxSockets', 'to be a whole number from 1', maxSockets);
-  /** Hosts at which our user says that others reach this node. */
+  /** The hosts in the node's option `announce`, at which other peers reach this node. */
   const hosts = new Set<string>();
   return {
     schemes: ['ws', 'wss'],
