@@ -56,8 +56,8 @@ export class GroupObserver {
   #warn(event: GroupEvent): void {
     const { name, people } = this.#group;
     const text = eventText(event, people);
-    // If a warning names a peer, the page shows it only in the activity log. If it names none, the page also shows it
-    // in every conversation. So an event that the user should see at once is logged without a peer.
+    // `text` is set for events that the user should see at once. Those are logged without a peer, because the page
+    // shows a warning without a peer in every conversation, and one with a peer only in the activity log.
     if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
     else
       this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);

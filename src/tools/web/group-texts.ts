@@ -61,7 +61,7 @@ export function stillThereText(what: string, { group, friends, reason }: StillTh
   return `${what} still gets the messages of ${group}${from}. ${REMEDIES[reason]}`;
 }
 
-/** The most file names in one sentence (our choice). */
+/** The most file names to list in the sentence about the files that a backup is missing (our choice). */
 const MAX_NAMES = 10;
 
 /** Lists the user's files that a backup is missing; '' if there are none. */

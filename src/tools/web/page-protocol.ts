@@ -17,7 +17,7 @@ import type { GossipConfig } from '../../wrapper/config.ts';
  */
 export type PageRelation = 'friend' | 'asked' | 'asks' | 'near';
 
-/** A person on the page, with the metrics of the app that the page shows. */
+/** A person as the page shows them: their devices, their relation to the user, the link to them, and message counts. */
 export interface PersonView {
   readonly id: string;
   /** The ids of the person's devices. In a group, any of them may identify the person. */
@@ -40,8 +40,8 @@ export interface PersonView {
 }
 
 /**
- * A message's delivery state at one peer. `here` means that a group member is online but has sent no receipt, as is
- * usual in a large group, which has no receipts.
+ * A message's delivery state at one peer. `here` means that a group member is online but has not confirmed the message.
+ * That is normal in a large group, whose members send no receipts.
  */
 export interface DeliveryView {
   readonly peer: string;
@@ -98,7 +98,7 @@ export interface GroupView {
     readonly me: boolean;
     readonly online: boolean;
     readonly muted?: true;
-    /** Present only in a group with {@link GroupView.roles}. */
+    /** The member's role. It is present only if the group has roles ({@link GroupView.roles}). */
     readonly role?: Role;
   }[];
   readonly roles?: ShownRoles;
@@ -210,11 +210,17 @@ export type PageCommand =
   | { readonly do: 'rename'; readonly name: string }
   /** Makes a backup, and answers with a {@link BackupDownload}. */
   | { readonly do: 'backup' }
-  /** Answers with an {@link Invitation} for another device of the user. */
+  /**
+   * Creates an invite with which another device becomes one of the user's own, and answers with that {@link
+   * Invitation}.
+   */
   | { readonly do: 'link' }
   /** Confirms or rejects the new device that shows `code`. */
   | { readonly do: 'confirm'; readonly code: string; readonly isOurs: boolean }
-  /** Removes a lost device from all groups. With `now`, it does so even if that device's last messages may be lost. */
+  /**
+   * Removes a lost device from all groups. With `now`, it does so at once, even if that may lose messages of the device
+   * that have not been replicated yet.
+   */
   | { readonly do: 'lose'; readonly device: string; readonly now: boolean }
   /** Sets a friend's nickname, which only the user sees. */
   | { readonly do: 'name'; readonly peer: string; readonly name: string }

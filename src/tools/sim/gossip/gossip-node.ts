@@ -334,8 +334,8 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
 
   load(): void {} // Nothing to load from disk: all rumors are in RAM.
 
-  // The exchange's reports of lost or skipped rumors need no handling: the figures count rumors that a node never
-  // received.
+  // The exchange's reports of lost or skipped rumors need no handling: the simulation itself counts the rumors that a
+  // node never received.
   lost(): void {}
   missed(): void {}
   lagged(): void {}

@@ -112,8 +112,8 @@ export class RelayNetwork {
   }
 
   /**
-   * Performs only the connection manager's effects for timers and relay reservations, since simulated links last until
-   * a node leaves for good.
+   * Performs the connection manager's effects for timers and relay reservations. Its other effects are ignored, since a
+   * simulated link lasts until a node leaves for good.
    */
   #perform(index: NodeIndex, effect: ConnectionEffect): void {
     const simulated = this.#nodes[index]!;

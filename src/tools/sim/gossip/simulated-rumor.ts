@@ -26,7 +26,10 @@ export class SimulatedRumor {
    * The first transmission of the rumor that reached a spy, one of the colluding nodes that try to identify its author.
    */
   firstSpied: RumorHop | undefined;
-  /** The number of copies with the payload that all nodes received. `headers` counts the copies without a payload. */
+  /**
+   * How many full copies of the rumor were received, summed over all nodes. `headers` counts the copies that came
+   * without the payload.
+   */
   payloads = 0;
   headers = 0;
   /** The number of agents that received the rumor, excluding the origin's. */

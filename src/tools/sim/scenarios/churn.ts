@@ -8,7 +8,10 @@ import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-sta
 import { cycleMs, grownNetwork, joinThrough } from './scenario-setup.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 
-/** The figures of `churn`. All but `reliabilityMean` describe the overlay at the end. */
+/**
+ * The results of the scenario `churn`, in which nodes keep leaving and joining. All but `reliabilityMean` describe the
+ * overlay at the end.
+ */
 export interface ChurnFigures {
   readonly components: number;
   readonly giantComponentShare: number;

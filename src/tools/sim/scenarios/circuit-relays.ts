@@ -15,8 +15,8 @@ export interface DoorsFigures {
   /** Share of the friendships that have a direct or a relayed link. */
   readonly linkedShare: number;
   /**
-   * Share of the friendships that have a link just after some relays left for good. `linkedShareHealed` is that share
-   * an hour later. Both count only friendships among the remaining nodes.
+   * Share of the pairs of friends that are linked, directly or through a relay, just after some relays left for good.
+   * `linkedShareHealed` is that share an hour later. Both count only friendships among the remaining nodes.
    */
   readonly linkedShareAfterLoss: number;
   readonly linkedShareHealed: number;

@@ -1,5 +1,6 @@
 /**
- * `eclipse`: an eclipse attack, in which attackers flood the overlay with Joins while honest newcomers join. Sans-I/O.
+ * `eclipse`: an eclipse attack, in which attackers flood the overlay with HyParView Join requests while honest
+ * newcomers join. Sans-I/O.
  */
 import type { OverlayContact } from '../../../network/hyparview/messages.ts';
 import { EclipseAttacker } from '../eclipse-attacker.ts';
@@ -18,8 +19,8 @@ export interface EclipseFigures {
   readonly attackerShareOfActive: number;
   /**
    * Share of the newcomers that are in the largest honest component ten seconds after they asked to join. Newcomers do
-   * not stay connected for long: during the attack they only get those slots of an active view that can be displaced,
-   * and the attackers retake such slots within minutes.
+   * not stay connected for long: a node protects its oldest links from eviction (test/rules.md#anchors), so newcomers
+   * only get the unprotected slots of its active view, and the attackers retake those within minutes.
    */
   readonly newcomersJoinedShare: number;
 }

@@ -27,14 +27,17 @@ export interface KeepersFigures {
   readonly dailyShare: number;
   readonly dailyPartTimeShare: number;
   /**
-   * Share of the deliveries made within a day with one keeper, if members are online at a random hour each day.
-   * `anyHourOnlineShare` is the share whose receiver was online within that day.
+   * Share of the expected message deliveries that happen within a day, if there is one keeper and members are online at
+   * a random hour each day. `anyHourOnlineShare` is the share whose receiver was online at all within that day.
    */
   readonly anyHourShare: number;
   readonly anyHourOnlineShare: number;
   /** Share of the deliveries made within two days with one keeper, if members are online at a random hour each day. */
   readonly anyHourTwoDaysShare: number;
-  /** Duplicate deliveries. `lost` counts deliveries that never happened although a keeper was always on. */
+  /**
+   * How often a member received a message a second time. `lost` counts the messages that never reached a member,
+   * although a keeper was always online.
+   */
   readonly repeated: number;
   readonly lost: number;
   /** A member's daily upload to one keeper. `receivedBytesPerDay` is its download. */
@@ -114,7 +117,7 @@ class Friend {
   /** Appends a message. @returns its entry, for delivery to the members who are online */
   append(): Entry {
     const author = this.member.id;
-    // The entry is as large as a signed message of 40 bytes.
+    // The simulated entry has no real content, but is as large as a real, signed entry with a message of 40 bytes.
     const entry: Entry = {
       author,
       number: this.#log.high(author) + 1,

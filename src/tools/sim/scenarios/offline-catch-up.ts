@@ -9,8 +9,8 @@ import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 /**
- * The results of the scenario `absence`, in which nodes go offline and catch up. Each message counts once for every
- * node within `hops` links of its author.
+ * The results of the scenario `absence`, in which nodes go offline and catch up. The counts are of pairs of a message
+ * and a node that should receive it, which is any node within `hops` links of the author.
  */
 export interface AbsenceFigures {
   /** Messages that nodes missed while they were away, and got later. */

@@ -92,8 +92,8 @@ const SETTLE_MS = 240_000;
 /** The most rumors per batch. The simulated network frees its rumor records after each batch, to bound memory. */
 const BATCH = 1_000;
 /**
- * The most authors sampled to measure how often a series of rumors reveals its author. With this many, a share of 0.14
- * is accurate to 0.05.
+ * The most authors sampled to measure how often a series of rumors reveals its author. With this sample size, a
+ * measured share of 0.14 has a margin of error of 0.05.
  */
 const LINKED_ORIGINS = 200;
 

@@ -70,8 +70,8 @@ export function unreadIn(name: string): readonly MessageView[] {
 }
 
 /**
- * The names of the conversations when the next effect last ran, by which it detects new ones; `undefined` before the
- * first snapshot.
+ * The names of the conversations at the previous update, against which the Preact effect below detects new ones;
+ * `undefined` before the node's first snapshot.
  */
 let known: ReadonlySet<string> | undefined;
 

@@ -69,7 +69,8 @@ export const message: ReadonlySignal<MessageView | undefined> = computed(() => m
 
 const names = computed(() => {
   const members = groups.value.flatMap((group) => group.people);
-  // A friend who has announced no name is shown by id prefix. Skip such friends, so that their name in a group wins.
+  // A friend who has announced no name has the start of their id as their name. Skip such friends, so that the name
+  // that they use in a shared group is shown instead.
   const known = people.value.filter(({ id, name }) => !id.startsWith(name));
   const friends = known.flatMap(({ devices, name }) => devices.map((id) => ({ id, name })));
   return new Map([...members, ...(demoGraph.value?.people ?? []), ...friends].map(({ id, name }) => [id, name]));

@@ -9,8 +9,8 @@ import { FRIEND_HEADERS, pageFiles } from './static-files.ts';
 import type { PageFile } from './static-files.ts';
 
 /**
- * A file of the page that this node serves to invited friends. Requesting it tells that page from another site at the
- * same address.
+ * A file of the page that this node serves to invited friends. The node requests it from its own addresses, to check
+ * that they serve that page and not some other site.
  */
 const OURS = '/friend.js';
 const ANSWER_MS = 2_000;

@@ -1,6 +1,6 @@
 /**
- * The demo's explanation of how the user's message reached a stranger, with buttons to invite a real friend and to save
- * a picture.
+ * The demo's explanation of how gossip carried the user's message to somebody who is not the user's friend, with
+ * buttons to invite a real friend and to save a picture of the message's path.
  */
 import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';

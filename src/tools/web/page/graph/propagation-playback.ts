@@ -6,7 +6,7 @@ import type { HopView } from '../../page-protocol.ts';
 export const shown: Signal<string> = signal('');
 /** Whether the user has pinned the shown message, so that a new one does not replace it. */
 export const isHeld: Signal<boolean> = signal(false);
-/** The peer-to-peer transmissions of the message in the graph whose animation has started. */
+/** The peer-to-peer transmissions of the shown message that the graph has begun to animate. */
 export const drawn: Signal<readonly HopView[]> = signal([]);
 
 const FLIGHT_MS = 520;

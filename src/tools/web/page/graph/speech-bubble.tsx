@@ -68,8 +68,8 @@ export function Bubble({ text, origin, where, width, height }: BubbleProps): VNo
 }
 
 /**
- * Measures the size that a bubble needs from its text, because lines wrapped by CSS `text-wrap: balance` are narrower
- * than their box.
+ * Measures a speech bubble's width and height. The width is taken from the text itself, because lines wrapped by CSS
+ * `text-wrap: balance` are narrower than their box.
  */
 function sizeOf(bubble: HTMLElement): readonly [number, number] {
   const { width } = bubble.style;

@@ -53,8 +53,8 @@ const isOnRequest = signal(false);
 
 /**
  * Makes the invite link for the dialog's current options.
- * @param isAsked whether the user pressed the button. A link with which any member can admit people uses up grants in
- *   the membership log, so it is made only on request
+ * @param isAsked whether the user pressed "Make the link". A link with which any member can admit people uses up grants
+ *   in the membership log, so it is made only on request
  */
 async function prepare(isAsked = false): Promise<void> {
   const [group, count, guests, anyMember] = [targetGroup.value, people.value, isForGuests.value, isForAnyMember.value];
