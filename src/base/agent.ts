@@ -150,7 +150,10 @@ export interface Trust {
   personOf?(peer: PeerId): PeerId | undefined;
   /** The fields of the gossip config that the user has set for `agent` on any device, as CRDT registers. */
   choicesOf?(agent: string): Registers | undefined;
-  /** Reasons why another of the user's devices may trust more people than this device does. */
+  /**
+   * Warnings that another of the user's devices lacks or ignores the user's blocked peers or gossip config, and so may
+   * trust more people than this device does.
+   */
   warnings?(): readonly AgentEvent[];
 }
 
@@ -466,22 +469,28 @@ export interface Agent {
    * @defaultValue false: only rumors of at least `limits.offerFromBytes` are offered
    */
   readonly offersRumors?: boolean;
-  /** For `withGossip`: set if the agent wraps an object. Its app then has `call`. */
+  /**
+   * Set if `withGossip` has made this agent from a plain object. The app's handle then has the method `call`, which
+   * calls the object's methods.
+   */
   readonly wrapped?: WrappedObject;
   /** Pokes and paths that are open to other peers. By default none is. A path opens itself and everything below it. */
   readonly open?: { readonly pokes?: readonly Mark[]; readonly paths?: readonly Path[] };
 }
 
-/** The app's view of the object that its agent wraps. */
+/** The view that an app's handle has of the plain object from which `withGossip` made the app's agent. */
 export interface WrappedObject {
   /**
    * The names of the shared methods, whose calls are gossiped to other nodes. A poke with such a name as its mark calls
    * that method.
    */
   readonly methods: readonly Mark[];
-  /** Whether one of the object's shared methods, whose calls are gossiped, is executing now. */
+  /** Whether the object under `withGossip` is now executing one of its shared methods, whose calls are gossiped. */
   isInside(): boolean;
-  /** Extracts the argument of a method call from the data of the rumor that carries the call. */
+  /**
+   * Calls of an object's shared methods are gossiped as rumors. This extracts a call's argument from the data of such a
+   * rumor.
+   */
   argumentOf(data: unknown): unknown;
 }
 

@@ -126,8 +126,8 @@ const FIXED_LIMITS = {
   /** Total size of the unread messages of one reader of a topic. */
   maxUnreadBytes: 8_388_608,
   /**
-   * The longest that an open topic of this node waits for its first neighbour (our choice: one dial that
-   * fails and one that succeeds).
+   * The longest that publishing on a topic of `node.join` waits for a first neighbour, if there is none (our choice:
+   * one dial that fails and one that succeeds).
    */
   neighborTimeoutMs: 10_000,
   /** Timers of one agent. The same limit applies to its open Observables. */
@@ -167,7 +167,7 @@ const FIXED_LIMITS = {
   maxCarried: 16,
   /** Relay reservations that this node grants with `relay: 'anybody'`. Friends have priority. */
   maxCarriedStrangers: 256,
-  /** Links that this node relays at once. At the limit, the address range with the most loses one. */
+  /** Links that this node relays at once. At the limit, it closes one link of the address range with the most links. */
   maxCalls: 64,
   /** Links that this node relays to one reservation holder at once. */
   maxCallsPerCallee: 8,

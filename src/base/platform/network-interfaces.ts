@@ -38,9 +38,9 @@ export function ownAddresses(): readonly OwnAddress[] {
 export function localHosts(): readonly string[] {
   const outward = defaultRouteInterfaces();
   const all = ownAddresses();
-  // Addresses that look virtual, because they are the first of their subnet, go last. The system lists interfaces in
-  // the order of their creation, and that order is reversed for these addresses: the newest is the most likely to be
-  // physical after all, such as a cable that was just plugged in.
+  // An address that is the first of its subnet probably belongs to a virtual interface, as for containers, so such
+  // addresses go last. Among them, the newest interface comes first (the system lists the oldest first), since it is
+  // the most likely to be physical after all, such as a cable that was just plugged in.
   const likeliest = [
     ...all.filter((own) => !hasFirstHostAddress(own)),
     ...all.filter(hasFirstHostAddress).toReversed(),

@@ -5,8 +5,8 @@
 
 const SLAB_BYTES: number = 64 * 1024;
 /**
- * The longest array that is cut from a slab. A longer array gets its own buffer, since allocating it then takes less
- * time than filling it.
+ * The longest array that is a view of a shared buffer (a slab). A longer array gets its own buffer: at that size, the
+ * allocation takes less time than filling the array, so sharing would save little.
  */
 export const MAX_SHARED_BYTES: number = 4 * 1024;
 

@@ -1,14 +1,15 @@
 /**
- * Flush scheduling for links, which batch their messages until the end of an event-loop turn. The agent host's work is
- * the last of a turn, so links flush right after it instead of waiting for another turn. I/O adapter.
+ * Schedules the flush of links, which batch their outgoing messages until the end of an event-loop turn. The agent host
+ * schedules its work through this module, and that work comes last in a turn. So links can flush right after it,
+ * instead of waiting for another turn. I/O adapter.
  */
 import { nextTurn } from '#platform';
 
 /** Counts the calls of {@link takeTurn}. */
 let taken = 0;
 /**
- * The sequence number of the last {@link takeTurn} call whose work runs in the current turn. One turn may run several,
- * since each node in this process calls `takeTurn` itself.
+ * Agent hosts schedule their work by calling {@link takeTurn}. This is the sequence number of the last such call whose
+ * work runs in the current turn. One turn may run several, since each node in this process has its own host.
  */
 let last = 0;
 /** The callbacks that wait for the end of the current turn. `undefined` between turns. */
@@ -16,7 +17,10 @@ let waiting: (() => void)[] | undefined;
 /** Whether the waiting callbacks are deferred by one more turn. */
 let isPostponed = false;
 
-/** Calls `run` when the work of {@link takeTurn} is done, or in the next event-loop turn if no such work is running. */
+/**
+ * Calls `run` once the agent hosts have done the current turn's work, which they schedule with {@link takeTurn}. If no
+ * such work is running, it calls `run` in the next event-loop turn.
+ */
 export function atTurnEnd(run: () => void): void {
   if (waiting === undefined) nextTurn(run);
   else waiting.push(run);
