@@ -8,8 +8,9 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 
 /**
- * Why a friend's device was added or dropped automatically. For a new device, the device whose labels it got. `lost`
- * for a device that the friend removed.
+ * Why a friend's device was added or dropped as a pal automatically. If it was added, the cause is the id of the
+ * friend's known device, whose labels it inherited. If it was dropped because the friend removed it, the cause is
+ * `lost`.
  */
 export type FriendChangeCause = PeerId | 'lost';
 

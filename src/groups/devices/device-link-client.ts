@@ -48,7 +48,7 @@ const ABSENT_MS = 5 * 60_000;
 
 /**
  * Asks the device that made the link to accept this one as another device of its user.
- * @returns the welcome, and in `by` the device that made the link
+ * @returns the device group's credentials and the user's settings, and in `by` the device that made the link
  */
 export async function requestDeviceLink(
   port: DeviceLinkClientPort,

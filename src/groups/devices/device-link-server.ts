@@ -18,7 +18,7 @@ export interface DeviceLinkServerPort {
   readonly invites: Invites;
   /**
    * Admits the device to the device group.
-   * @returns the welcome
+   * @returns the data for the new device: the group's credentials, and the user's settings
    */
   admit(device: PeerId, speaks: number): Promise<unknown>;
   answer(path: string, answer: DeviceLinkAnswer): void;
@@ -69,7 +69,7 @@ export class DeviceLinkServer {
     const link = this.#links.get(request.token);
     if (link === undefined) return undefined;
     const { requests, expiresMs } = link;
-    // A device that lost its connection asks again, and gets the same answer.
+    // A new device that lost its connection repeats its request to be linked, and gets the same answer.
     const before = requests.get(request.device);
     if (before !== undefined) return before;
     if (requests.size >= MAX_REQUESTS || isUsed(link) || expiresMs <= this.#port.clock.now()) return undefined;

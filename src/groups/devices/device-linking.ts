@@ -120,8 +120,8 @@ export class DeviceLinking {
     const invite = memberHash(token);
     const before = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
     if (before?.invite === invite) return;
-    // This device may have been removed without knowing it, so it accepts a new invite link from one of its known
-    // devices even while it seems to be linked.
+    // A device that is already linked to others refuses an invite link, unless one of those devices made it: they may
+    // have removed this device without its knowledge, and now invite it back.
     const devices = this.#list.devices();
     const isKnown = devices.some(({ id, isThis }) => id === inviter && !isThis);
     if (devices.length > 1 && !isKnown)

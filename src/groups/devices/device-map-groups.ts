@@ -11,7 +11,7 @@ import type { DeviceMap } from './device-map.ts';
 /** A group's entry in the device map. */
 export interface GroupEntry extends GroupCredentials {
   readonly name: string;
-  /** The user's first device in that group. */
+  /** The user's id in the listed group, which is the id of the user's first device there. */
   readonly person: PeerId;
   /** The id of a group in which the user wrote alone, and whose content the user chose to copy into this one. */
   readonly replaces?: string | undefined;

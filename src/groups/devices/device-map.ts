@@ -32,9 +32,9 @@ export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/
 export const VIA = 'via/';
 export const DEVICE = 'device/';
 /**
- * The text that a device appends to its own name in the device map while another device of the user is too old for one
- * of the user's groups. The user then reads it on the old device: its list of devices is the only place where release
- * 9ff840f shows a text from this release without joining a group.
+ * A notice for a device of the user whose release is too old for one of the user's groups. The newer devices append it
+ * to their own names in the device map, so the user reads it in the old device's list of devices. That list is the only
+ * place where release 9ff840f shows a text from this release without joining a group.
  */
 export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
 /**
@@ -111,7 +111,10 @@ export class DeviceMap {
     return new Map(saved.map(([key, value]) => [key.slice(AGREED.length + prefix.length), value as T]));
   }
 
-  /** The ids of the grants that these devices signed in a group for their last backups, which outlive the devices. */
+  /**
+   * The ids of the grants that the given devices signed in a group for their last backups. Those grants must stay valid
+   * when the devices are removed, so that the backups go on working.
+   */
   backupGrantsOf(devices: readonly PeerId[], group: string): readonly string[] {
     return devices.flatMap((device) => (this.get(BACKUP + device) as BackupGrants | undefined)?.[group] ?? []);
   }
@@ -131,8 +134,9 @@ export class DeviceMap {
     for (const [key, value] of all) this.#pending.set(key, value);
     try {
       await this.#group.command((core) => {
-        // Save the local merge base only if the map accepts the write. A refused event that has saved something
-        // restarts the group's core, whose updates would trigger this write again at once.
+        // Save the base of the three-way merge only if the map accepts the write. If the map refuses, the whole event
+        // is refused. Had that event saved anything, the group's core would restart, and its updates would trigger this
+        // write again at once.
         if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {

@@ -49,8 +49,8 @@ export function differencesIn(
 }
 
 /**
- * The lost devices that are in a group, plus any device that they added there as the user's own, but that is missing
- * from the user's list of devices, such as a thief's second device.
+ * The devices to remove from a group: the lost ones, and any device that a lost one has added there as the user's own
+ * but that is missing from the user's list of devices, such as a thief's second device.
  * @param deviceGroup the membership log of the hidden group of the user's devices
  * @param backups ids of grants for backups that go on working
  */

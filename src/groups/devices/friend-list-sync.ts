@@ -30,11 +30,11 @@ export interface OwnDeviceState {
   readonly all: readonly PeerId[];
   /** The ids of the groups that any of the user's devices is in. */
   groups(): readonly string[];
-  /** The signed device list for friends. */
+  /** The signed list of the user's own devices, which is sent to friends. */
   deviceList(): SignedDeviceList;
   /**
-   * `false` while the removal of one of the user's devices is still being written to disk. The signed device list then
-   * has the removal already, but this snapshot's list of current devices does not reflect it yet.
+   * `false` while the removal of one of the user's devices is still being written to disk. The signed list for friends
+   * (`deviceList`) then has the removal already, but the list of current devices (`inside`) does not.
    */
   readonly isCurrent: boolean;
 }
@@ -78,7 +78,8 @@ export class FriendListSync {
   }
 
   linked(peer: PeerId): void {
-    // Send a refused device list again: the friend may have updated, or added this node.
+    // If the friend has not accepted the list of the user's devices, send it again: the friend may have updated hearsay
+    // since, or added this node as a pal.
     if (this.#sentLists.get(peer)?.isTaken !== true) this.#sentLists.delete(peer);
     this.#links.delete(peer);
     this.#links.add(peer);
@@ -138,8 +139,9 @@ export class FriendListSync {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // The friend and these labels stay, so the tombstones that record their removal are cleared. Collect only those
-    // that are in the device map now, so that one that arrives during the write below stays in force.
+    // The friend stays, with the labels in `next`, so clear the tombstones in the device map that record the removal of
+    // the friend or of those labels. Collect only the tombstones that exist now, so that one that arrives during the
+    // write below stays in force.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -152,10 +154,10 @@ export class FriendListSync {
   }
 
   /**
-   * The ids under which the device map may have tombstones (records that the user dropped a friend or a label) that
-   * apply to this device of a friend: its own id, and that of the device whose labels it inherited. Its own id is left
-   * out while a device of the user runs release 9ff840f, which cannot clear a tombstone, and so could never add that
-   * friend or label again.
+   * The ids under which to look for tombstones that apply to `pal`, a device of a friend. A tombstone is a record in
+   * the device map that the user dropped a friend or a label. The ids are that of `pal`, and that of the device whose
+   * labels `pal` inherited. The former is left out while any device of the user runs release 9ff840f. That release
+   * cannot clear a tombstone, so the user could never add that friend or label again there.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -212,22 +214,22 @@ export class FriendListSync {
   }
 
   /**
-   * Sends a friend the signed device list, unless the friend was sent the same list before. Releases without
-   * `hearsay/me` refuse it.
+   * Sends a friend the signed list of the user's devices, unless the friend was sent the same list before. A friend
+   * whose release lacks the agent `hearsay/me` refuses the list.
    */
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, topic } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
-    // A friend acts on a lost device only when it first learns of the loss. So send nothing while a removal is being
-    // written: the accompanying list of groups, from which the user's own devices remove the lost one, could still be
-    // wrong.
+    // Send nothing while the removal of one of the user's devices is being written. The signed device list goes out
+    // with a list of the groups from which the user's own devices remove the lost one, and that list could still be
+    // wrong. A correction would come too late: a friend acts on a lost device only when it first learns of the loss.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
     // A user with one device sends no list, unless a backup was revoked: the friend must not accept a device that is
     // restored from that backup.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // A friend needs `covered`, the groups from which the user's own devices remove a lost one, only if a device was
-    // lost.
+    // If the user has lost a device, also list the groups from which the user's other devices remove it (`covered`).
+    // The friend removes it from any other group.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
@@ -253,9 +255,9 @@ function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): 
 }
 
 /**
- * The writes to the device map for a peer that is no friend any more. If the user dropped the peer, they include a
- * tombstone, which also drops the friend's devices that inherited their labels from it. If the friend merely reported
- * the peer as a lost device, they do not, so those other devices stay.
+ * The writes to the device map for a peer that is no friend any more. If the user dropped the peer, the writes include
+ * a tombstone, which also drops that friend's other devices that inherited their labels from the peer. If the friend
+ * merely reported the peer as a lost device, there is no tombstone, so those other devices stay.
  */
 function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };

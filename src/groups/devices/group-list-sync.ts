@@ -56,8 +56,8 @@ export interface OpenedGroup {
 const VISIT_MS = 5_000;
 
 /**
- * The key in the device map that says why a device left a group: only to merge it into another group, believing that
- * nobody but the user was in it. It is set together with the key that records the leaving ({@link leftKey}).
+ * The key of a flag in the device map: the device left the group only to merge it into another, believing that nobody
+ * but the user was in it. The flag is set together with the record that the device left ({@link leftKey}).
  */
 export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
 
@@ -153,19 +153,21 @@ export class GroupListSync {
     await group.command((core) => {
       const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
-      // If this device may remove none of them, attempt it anyway, so that the core refuses and gives the reason.
+      // If this device may remove none of the lost devices, attempt the removal anyway, so that the core refuses and
+      // gives the reason.
       if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
     });
   }
 
   /**
-   * Applies the device map to this device's groups, and lists new ones there.
+   * Applies the device map to this device's groups, and adds this device's new groups to the map.
    * @param retries how often this device has waited for another one to act
    * @returns `false` if something has failed, or waits for another device
    */
   async reconcile(retries: number): Promise<boolean> {
     const hasAll = await this.#reconcileList(retries);
-    // A single device has nobody to admit, so it opens only the groups that the app opens.
+    // The rest of this method opens groups to admit the user's other devices. A user with one device has none to admit,
+    // so groups then open only when the app opens them.
     if (!this.#hasSiblings) return hasAll;
     const open = new Set(this.#port.running.handles.filter(({ isClosed }) => !isClosed).map(({ name }) => name));
     const due = [...this.#here].filter(([id, [name]]) => open.has(name) || !this.#wereOpen.has(id));
@@ -213,16 +215,16 @@ export class GroupListSync {
     );
     const others = this.#devices.inside.filter((device) => device !== our);
     const busy = new Set([...this.#here.keys(), ...directory.pendingLeaves.map(({ group }) => idOfGroup(group))]);
-    // If all other devices have left a group, nobody would admit this one.
+    // Do not join a group that all of the user's other devices have left: none of them would admit this device.
     const isLeftByAll = (id: string): boolean => others.length > 0 && others.every((one) => this.#hasLeft(id, one));
     const missing = [...entries].filter(
       ([id, noted]) => isSpoken(noted) && !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id),
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // These groups were joined automatically, so record them as groups that this device already had. Otherwise the next
-    // step would conclude that the user had rejoined them, and would clear any record that the user has left one
-    // meanwhile.
+    // The groups in `missing` were just joined automatically, so record them as groups that this device already had.
+    // Otherwise `#reconcileLeft` would conclude that the user had rejoined them by hand, and would clear any record
+    // that the user has left one of them meanwhile.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
@@ -257,8 +259,9 @@ export class GroupListSync {
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
     const here = this.#here;
-    // A group counts as rejoined only if it is new since the last reconciliation. The device map also records as left a
-    // group that this device is still about to leave, and that record must stay.
+    // Find the groups that the user has rejoined: the device map says that this device left them, and yet they have
+    // appeared here since the last reconciliation. A group that was here all along does not qualify: this device is
+    // still about to leave it, so the map's record must stay.
     const again = [...here.keys()].filter((id) => this.#had?.has(id) === false && this.#hasLeft(id, our));
     await this.#forgetLeft(again);
     this.#had = new Set(here.keys());
@@ -387,8 +390,8 @@ export class GroupListSync {
    */
   async #reconcileGroup(group: DeviceGroup, id: string, retries: number): Promise<boolean> {
     const { our } = this.#port;
-    // Another group has taken this one's local name meanwhile, and the device map's entries for this id do not apply to
-    // it.
+    // This device no longer has the group with this id: another group has taken its local name meanwhile. The device
+    // map's entries for the id must not be applied to that other group.
     if (!this.#here.has(id)) return false;
     // On another device, the user left this group with all devices, so complete the leave here.
     if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
@@ -416,7 +419,8 @@ export class GroupListSync {
 
   /**
    * Admits and removes devices so that a group has exactly the user's current devices. One device is enough to admit
-   * the others, so the devices act in a fixed order: each waits one more retry than the device before it.
+   * the others, so the devices act in a fixed order: the first acts at once, the second when its reconciliation is
+   * retried, the third at its second retry, and so on.
    */
   async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
@@ -439,7 +443,8 @@ export class GroupListSync {
     const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
     if (turn > retries) return false;
     const claimed = group.command((core) => {
-      // Compare again: the membership log may have grown while this command waited for the disk.
+      // Work out again which of the user's devices the group lacks: the membership log may have grown while this
+      // command waited for the disk.
       const now = differencesIn(core.members, our, wanted, [], group.protocol);
       for (const device of [...now.missing, ...now.apart])
         if (core.members.mayAdd(true)) core.membership.claim(device, name);

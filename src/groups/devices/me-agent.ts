@@ -31,7 +31,7 @@ export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
 /**
  * The storage key of a flag that restoring a backup sets. The flag stays until the user's other devices have had their
- * chance to send newer blocks and configs.
+ * chance to send newer versions of the blocked peers and app configs.
  */
 export const IS_RESTORED = 'restored';
 /** The storage key of the credentials of the device group. */
@@ -48,14 +48,14 @@ export function linkPath(token: string, device: PeerId, name: string): string {
 
 /** An answer to a device that asks to be linked. */
 export type DeviceLinkAnswer =
-  /** The user is being asked, and sees the same digits on both devices. */
+  /** The user is being asked to confirm the new device, and sees this confirmation code on both devices. */
   | { readonly type: 'code'; readonly code: string }
   | { readonly type: 'no' }
-  /** The device is admitted. `welcome` is a `DeviceWelcome`. */
+  /** The new device is admitted. `welcome` has the device group's credentials and the user's settings. */
   | { readonly type: 'welcome'; readonly welcome: unknown };
 
 export interface DeviceLinkRequest {
-  /** The path on which the device gets the answers. */
+  /** The subscription path on which the new device gets the answers to its request to be linked. */
   readonly path: string;
   readonly token: string;
   readonly device: PeerId;

@@ -197,8 +197,9 @@ export class MeHandle implements Me {
   }
 
   /**
-   * Replicates a change to the user's other devices. Call it after the user has changed a block, or the config of the
-   * app with that name.
+   * Replicates a change of the trust settings to the user's other devices. Call it after the user has blocked or
+   * unblocked peers, or changed an app's gossip config.
+   * @param what the blocked or unblocked peers, or the name of the app
    */
   trustChanged(what?: BlockChange | string): void {
     this.#linking?.trust.changed(what);

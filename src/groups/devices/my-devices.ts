@@ -83,7 +83,8 @@ export class MyDevices implements OwnDevices {
   /**
    * Opens the device group.
    * @param changed called when the list of devices may have changed
-   * @param isNew this device has yet to learn which groups there are. Call {@link joined}
+   * @param isNew true if this device was just linked, and has yet to learn the user's groups. Reconciliation then
+   *   begins only once the caller calls {@link joined}
    */
   static async open(port: MyDevicesPort, group: SavedGroup, changed: () => void, isNew: boolean): Promise<MyDevices> {
     const { our, clock, invites, files, keepers } = port;
@@ -242,8 +243,8 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * Records in the device map that the user leaves a group with these devices. So these devices do not join the group
-   * again, and the user's other devices hide it.
+   * Records in the device map that the given devices of the user are leaving a group. They then do not rejoin it
+   * automatically, and the user's remaining devices hide it.
    */
   async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
     const group = this.#port.directory.groups.get(name);
@@ -253,8 +254,9 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * Records in the device map that this device replaces a private group, which has only the user's devices, with
-   * another group. The device rejoins if the replaced group turns out to be shared.
+   * Records in the device map that this device leaves a private group, which has only the user's devices, to merge it
+   * into another group. If it turns out that the user had invited somebody to the private group, this device rejoins
+   * it.
    */
   async merges(name: string): Promise<void> {
     const { our, directory } = this.#port;

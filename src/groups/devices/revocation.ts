@@ -11,7 +11,7 @@ import { withDependentDevices } from './device-membership-diff.ts';
 
 export interface RevocationPort {
   readonly our: PeerId;
-  /** The handle of the hidden group of the user's devices. The next field is that group's id. */
+  /** The handle of the hidden group of the user's devices. `id` is that group's id. */
   readonly handle: DeviceGroup;
   readonly id: string;
   readonly map: DeviceMap;
@@ -19,7 +19,10 @@ export interface RevocationPort {
   nameOf(device: PeerId): string | undefined;
 }
 
-/** A backup's entry in the device map. Its key has the id of the backup's grant in the device group. */
+/**
+ * A backup's entry in the device map. The entry's key in the map contains the id of the backup's grant in the device
+ * group.
+ */
 interface BackupEntry {
   readonly by: PeerId;
   readonly atMs?: number;
@@ -146,12 +149,13 @@ export class Revocation {
     const grant = grants?.[id];
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
-    // A backup cannot be revoked without the ids of its grants. The grants are published only at a restore, which has
-    // not happened, and the backup is so old that the device map no longer lists their ids.
+    // Report that the backup cannot be revoked in this group, since the id of its grant is unknown. The membership log
+    // lacks the grant, because the backup was never restored, and the backup is so old that the device map no longer
+    // lists the ids of its grants.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
     if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
-    // Rotate the group key even if the backup has no grant here: a group that is newer than the backup has its secret
-    // in the device map, which the backup can decrypt.
+    // Rotate the group key even if the backup has no grant in this group. The secret of a group that is newer than the
+    // backup is in the device map, which the holder of the backup can decrypt.
     return handle
       .command(({ membership }) =>
         grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
@@ -181,8 +185,8 @@ export class Revocation {
       // The lost device's map entries stop counting, so this device writes the needed ones again as its own.
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, map.backupGrantsOf([lost], id));
-      // Rewrite the lost device's entries in the device map one kind at a time, and tolerate failure: a thief may have
-      // filled the map, and that must not stop the removal.
+      // Write the lost device's entries in the device map again as this device's own. Do so for one kind of entry at a
+      // time, and tolerate failure: a thief may have filled the map, and that must not stop the removal.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
     });

@@ -100,8 +100,8 @@ export async function receiveDeviceList(
   const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
   // A stranger must not make this node verify signatures.
   if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
-  // Refuse a second, unrelated list from a device that is in a friend's known list. Otherwise a stolen device could
-  // start a new list as its founder, and so escape its removal.
+  // Refuse a device list if its sender already appears in a friend's saved list of another device group. Otherwise a
+  // stolen device could found a new device group, and so escape its removal.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
   const known = devicesIn(peer, shown, before);
@@ -114,14 +114,14 @@ export async function receiveDeviceList(
   const removing = isLoss ? remove({ lost, inside, covered }) : undefined;
   await Promise.allSettled([removing]);
   learn(known);
-  // If a blocked device was removed, block the sender of the list: the person must not escape a block by replacing the
-  // device.
+  // If the new device list drops a device that the user has blocked, block the list's sender, too: a person must not
+  // escape a block by replacing the device.
   if (lost.some((device) => blocked.has(device) && before?.inside.includes(device) === true)) await pals.block(peer);
   if (friend === undefined) return [key, known];
   const added = inside.filter((device) => before?.inside.includes(device) !== true);
   await changeDevices(pals, friend, lost, added);
-  // If the removal from a group failed, this throws: nothing is saved, and the friend sends the list again on its next
-  // connection.
+  // If removing the friend's lost devices from a group has failed, this throws. The device list is then not saved, and
+  // the friend sends it again on its next connection.
   await removing;
   return [key, known];
 }
@@ -159,7 +159,8 @@ export function returnMissing(
 ): void {
   const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
   const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
-  // If this poke is lost, the device sends its list again at its next start.
+  // Send the missed statements without a retry. If they are lost, the friend's device sends its outdated device list
+  // again at its next start, which repeats this step.
   if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 

@@ -34,8 +34,8 @@ export interface MyTrustPort {
   /** The device map and the current devices. `undefined` while there is no device group. */
   devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
   /**
-   * Called when apps have to read again their replicated settings, and the warnings about devices that lack those
-   * settings.
+   * Tells the running apps to read two things again: their replicated settings, and the warnings about devices of the
+   * user that lack those settings.
    */
   trustChanged(): void;
 }
@@ -118,8 +118,8 @@ export class TrustSettingsSync {
   }
 
   /**
-   * The registers for a new device's welcome, up to `maxBytes`. Configs come first, and the device map brings the rest
-   * later.
+   * The app configs and blocked peers, as versioned registers, to send to a device that is being linked, up to
+   * `maxBytes`. Configs come first. Registers that do not fit reach the device later, through the device map.
    */
   async forWelcome(maxBytes: number): Promise<AllTrust> {
     await this.reconciled();
@@ -188,7 +188,7 @@ export class TrustSettingsSync {
         if (devices.length > 0) await invites.command({ type, devices });
       }
     } finally {
-      // App configs apply even if a block failed because the block list is full.
+      // Save the new app configs even if blocking a peer has failed because the list of blocked peers is full.
       const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
       await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
     }

@@ -9,8 +9,9 @@ import type { Store } from '../../store/store.ts';
 const KEY = 'name';
 
 /**
- * Reads the user's name: the saved one, unless the app now gives another name than when that one was saved.
- * @param given the name from the app
+ * Reads the user's name. A name that was saved by a rename wins, as long as the app passes the same name as it did at
+ * the time of that rename. Otherwise the app's name wins.
+ * @param given the user's name that the app passed at this start
  * @returns `undefined` if there is none
  */
 export async function readName(store: Pick<Store, 'readMeta'>, given: string | undefined): Promise<string | undefined> {
@@ -20,8 +21,8 @@ export async function readName(store: Pick<Store, 'readMeta'>, given: string | u
 }
 
 /**
- * Saves a changed name.
- * @param given the name that the app gave at this start
+ * Saves the user's new name after a rename.
+ * @param given the user's name that the app passed at this start. The saved name holds until the app passes another
  */
 export function writeName(store: Pick<Store, 'writeMeta'>, name: string, given: string | undefined): void {
   store.writeMeta(KEY, encodePayload([name, given ?? null]));

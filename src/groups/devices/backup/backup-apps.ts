@@ -85,7 +85,10 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
   return { name, saved: [...saved], timers: [...state.timers].filter(([wire]) => !isReserved(wire)), seen };
 }
 
-/** The database changes that restore an app. An existing config stays, and is merged with that of the backup later. */
+/**
+ * The database changes that restore an app from a backup. If the app already has a gossip config on this device, that
+ * config stays, and is merged with the backup's later.
+ */
 export async function changesOf(store: Store, { name, saved, timers, seen }: BackedUpApp): Promise<EventChanges> {
   const [config] = await store.readValues(name, [CONFIG_PATH]);
   const remember = Array.from({ length: Math.floor(seen.length / SEEN_BYTES) }, (_, i) => ({

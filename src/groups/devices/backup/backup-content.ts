@@ -1,5 +1,5 @@
 /**
- * The content of a backup: the saved values of groups and apps, friends, blocks, and the user's own files
+ * The content of a backup: the saved values of groups and apps, friends, blocked peers, and the user's own files
  * (docs/protocol/backup.md). All of it is read from the node's database and written to it, so no group has to run.
  */
 import * as z from 'zod/mini';
@@ -39,7 +39,10 @@ export interface NodeOnDisk {
    * directory.
    */
   readonly dir?: string | undefined;
-  /** If the node runs: its own addresses, and those at which it would dial a peer. */
+  /**
+   * Set only while the node runs. It gives the node's own addresses, and those at which the node would dial a given
+   * peer.
+   */
   readonly peers?: {
     readonly addresses: readonly string[];
     addressesOf(peer: PeerId, hints: readonly string[]): readonly string[];
@@ -62,14 +65,17 @@ export interface BackupContent {
   readonly book: Uint8Array;
   /** The user's own files. Backups of release 9ff840f have none, and that release ignores the field. */
   readonly files?: BackedUpFiles | undefined;
-  /** The apps, and in `blocked` the blocked devices. Release 9ff840f neither writes nor reads these fields. */
+  /**
+   * The saved state of the user's apps. Release 9ff840f neither writes nor reads this field, or `blocked`, which lists
+   * the blocked devices.
+   */
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
   /**
    * The blocked peers and app configs that `node.me` replicates between the user's devices, as versioned registers.
-   * They have a field of their own, which release 9ff840f ignores. Among the other saved values, that release would
-   * restore the registers without blocking anybody, and after an update it would seem that the user had unblocked those
-   * peers.
+   * They have a field of their own, which release 9ff840f ignores. If they were stored with the other saved values,
+   * that release would restore them without blocking anybody, and after an update it would seem that the user had
+   * unblocked those peers.
    */
   readonly trust?: EncodedValues | undefined;
 }
@@ -150,7 +156,8 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
   );
   for (const [, list] of lists)
     for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
-  // Also back up a group that another one replaces (`before`): it may have messages that have yet to be copied.
+  // If a group has replaced a private one in a merge, also back up the replaced group (`before`): it may have messages
+  // that have yet to be copied.
   const topics = lists
     .flatMap(([, list]) => groupsIn(list))
     .flatMap(([, group]) => [group, ...(group.before === undefined ? [] : [group.before])]);
@@ -158,8 +165,9 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
 }
 
 /**
- * Reduces an upgraded group to one topic, since a restored device is no member in the previous one. If the upgrade has
- * only begun, the backup has the previous topic, and the restored device upgrades again.
+ * An upgraded group has a topic, with saved values, for each protocol version. This keeps only the newest for the
+ * backup, since a restored device is no member in the previous one. If the upgrade has only begun, it keeps the
+ * previous topic instead, and the restored device upgrades again.
  */
 async function inOneTopic(group: SavedGroup, store: Store): Promise<SavedGroup> {
   const { before, ...rest } = group;
@@ -182,9 +190,9 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
  * Builds the address book for a backup, with this device in it. A backup has to be useful in a year, and signed address
  * records last only two days. So friends' addresses are saved as if they had been dialled successfully. Such addresses
  * need no signature, since a dialler checks the peer id anyway.
- * @param members the members of the user's groups. Their addresses are saved in the same way, or a restored device that
- *   reaches no friend would refuse to dial their private addresses. That is limited to IP addresses that this node
- *   would dial itself, since a host name may lead to any private network
+ * @param members the members of the user's groups. Their addresses are saved in the same way. Otherwise a restored
+ *   device that reaches no friend would refuse to dial those in private IP ranges. Only IP addresses that this node
+ *   would dial itself are saved like that, since a host name may lead to any private network
  * @param reader the device that will use the address book
  */
 export async function readAddressBook(
@@ -205,8 +213,8 @@ export async function readAddressBook(
   const ofFriends = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
-  // The empty list excludes address hints: those are unsigned, and have not passed the address book's filter for
-  // private addresses.
+  // `addressesOf` takes extra candidate addresses (hints) as its second argument. Pass none: hints are unsigned, and
+  // have not passed the address book's filter for private addresses.
   const ofMembers = members.map(
     (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
   );
@@ -236,7 +244,10 @@ export async function writeContent(
   await Promise.all(written);
 }
 
-/** The values that the pals agent would save if the user had added and blocked these peers. */
+/**
+ * The values that the friend graph's agent would save if the user had added the peers in `pals`, and blocked those in
+ * `blocked`.
+ */
 function palsOf(
   { store, identity, limits, nowMs }: NodeOnDisk,
   pals: readonly Friend[],

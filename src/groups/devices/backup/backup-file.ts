@@ -20,7 +20,7 @@ const NONCE = new Uint8Array(12);
 /** The scrypt cost, as log2 of N. It takes 128 MiB and half a second for each guess: OWASP's first choice. */
 const LOG2_COST = 17;
 
-/** Unlike `instanceof`, this also accepts an `ArrayBuffer` of another realm, such as a frame. */
+/** Whether the value is an `ArrayBuffer`. Unlike `instanceof`, this accepts one of another realm, such as an iframe. */
 function isArrayBuffer(data: unknown): data is ArrayBuffer {
   return Object.prototype.toString.call(data) === '[object ArrayBuffer]';
 }

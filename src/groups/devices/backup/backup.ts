@@ -194,7 +194,8 @@ function withDevice(
       const next: SavedGroup = {
         ...group,
         person: members.get(by.id)?.person ?? group.person ?? by.id,
-        // A device that is restored under its former identity may lack messages of its own.
+        // If the restored device has the identity of an existing member, it may have sent messages that the backup
+        // lacks. The flag keeps it from reusing their sequence numbers.
         isRestored: members.has(device.id),
       };
       list[key] = encodePayload(next);
