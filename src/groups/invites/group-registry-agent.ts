@@ -15,7 +15,7 @@ import type { GroupCredentials } from '../keys/credentials.ts';
 import { legacyInvites, forgetLegacyInvites } from './legacy-invites.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
-/** The name under which every node runs the directory agent. */
+/** The name of the agent, run by every node, that saves the list of the node's groups and answers invited newcomers. */
 export const GROUPS = 'groups';
 /** The local path on which the agent emits each {@link DirectoryAnswer}. */
 export const ANSWERS_PATH = '/answers';
@@ -33,7 +33,8 @@ export function groupPath(token: string): string {
 }
 
 /**
- * The subscription path at which an inviter admits this device, if this device speaks the group's protocol version.
+ * The path to which this device subscribes at an inviter, to be admitted and get the group's credentials. It ends in
+ * the newest group protocol version that this device speaks, so that the inviter can refuse a device that is too old.
  * @param name the user's name
  */
 export function welcomePath(token: string, name: string): string {
@@ -67,7 +68,10 @@ export interface SavedGroup extends GroupCredentials {
   readonly replaces?: string;
   /** True if this device has accepted another invite link to the group, and has not seen the new grant arrive. */
   readonly isAwaited?: boolean | undefined;
-  /** Set if this device has been in the group before, and left. The directory agent fills it in. */
+  /**
+   * Set if this device has been in the group before, and left. The agent `groups` fills it in from its saved record of
+   * that membership.
+   */
   readonly past?: PastMembership;
   /** True if the node has started from a copy of its data directory since the group was last opened. */
   readonly isRestored?: boolean;
@@ -263,7 +267,8 @@ export function directoryAgent(port: DirectoryPort): Agent {
 }
 
 /**
- * Turns an error into a refusal. The error of a group that is closed or too busy has no reason, and becomes `failed`.
+ * Turns an error into a refusal for a newcomer, with the error's `value` as the reason. An error without one, as from a
+ * group that is closed or too busy, gives the reason `failed`.
  */
 function refusalFor(error: unknown): Effect {
   return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');

@@ -92,7 +92,7 @@ export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite
 }
 
 /**
- * Decodes the group's part of an invite.
+ * Decodes what an any-member invite says about the group, such as its id and the members to ask for admission.
  * @throws HearsayError `HEARSAY_BAD_INVITE`
  */
 export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | 'group'>): GroupPart {

@@ -36,7 +36,10 @@ interface Maintenance {
 
 /** The longest wait for online members to receive the statements that make or withdraw a link, in ms (our choice). */
 const DELIVERY_MS = 2_000;
-/** The pause after maintenance has failed, as on a full disk, in ms (our choice). */
+/**
+ * The pause before {@link LinkIssuer.maintain}, which records the use of invite links and ends expired link keys, runs
+ * again after a failure such as a full disk, in ms (our choice).
+ */
 const RETRY_MS = 60_000;
 
 export class LinkIssuer {
@@ -164,8 +167,9 @@ export class LinkIssuer {
       core.keepers.run((keeping) => keeping.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
-    // Wait until the neighbours have the new statements. So far they have only got an anti-entropy summary, and have
-    // requested nothing, so delivery still looks complete. Wait for it to become pending first, and then to complete.
+    // Wait until the neighbours have the new statements. At this point they have only been sent an anti-entropy
+    // summary, and have requested nothing yet, so `isDelivered` is still true. So wait for it to turn false first, and
+    // then true again.
     const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),
@@ -182,7 +186,10 @@ export class LinkIssuer {
     void this.maintain(handle);
   }
 
-  /** Records who has used the links, and ends the user's link keys that nobody may use any more. Never rejects. */
+  /**
+   * Records who has used this node's any-member links to the group, and ends the user's link keys that nobody may use
+   * any more. Never rejects.
+   */
   async maintain(handle: AnyHandle): Promise<void> {
     const { our, clock } = this.#port.node;
     const upkeep = this.#followed.get(handle);

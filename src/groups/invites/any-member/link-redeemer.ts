@@ -126,9 +126,9 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Those of the link key grants offered by a member that the inviter really signed. With a forged grant, a member
-   * could make this device sign a second, different goodbye for a link key that it has used, which would undo this
-   * device's admission.
+   * Filters the grants of link keys that a member offers, and keeps those that the inviter really signed. To join, this
+   * device signs two statements with a link key: its own admission, and the key's goodbye. With a forged grant, a
+   * member could make it sign a second, different goodbye with a key that it has used, which would undo its admission.
    */
   #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
     return grants
@@ -140,8 +140,9 @@ export class LinkRedeemer implements JoinRoute {
   /**
    * Chooses a link key. If two newcomers use the same key at two members, neither admission counts. So the keys are
    * partitioned among the members that the invite link names, and a newcomer prefers the share of the member that it
-   * asks. The first key is not in the inviter's share, since its grant is in the invite link, and so may be the only
-   * one that other members know. A key from an earlier attempt has top priority, since that attempt may have worked.
+   * asks. The first key is left to a member other than the inviter: its grant travels in the invite link, so it may be
+   * the only key that such a member knows. A key from an earlier attempt has top priority, since that attempt may have
+   * worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places: maxUses } = this.#part;
@@ -150,8 +151,8 @@ export class LinkRedeemer implements JoinRoute {
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
       const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
-      // Break ties by a hash of the device id, so that newcomers at one member pick different link keys, and rarely
-      // have to choose again.
+      // Order link keys of equal priority by a hash of this device's id and the key, so that newcomers who ask the same
+      // member pick different keys, and rarely have to choose again.
       const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
       return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
     });

@@ -103,7 +103,8 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
     // Every statement names the grant under which its author signs (`place`), and has a Lamport timestamp (`count`).
-    // Take both from an admission that is drafted but never signed: any statement signed now would have the same.
+    // Both are the same for any statement signed now, so draft a dummy admission, which is never signed, and copy them
+    // from it.
     const [{ place: grantId, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [
       Record<string, unknown>,
     ];
