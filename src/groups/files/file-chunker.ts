@@ -64,7 +64,8 @@ export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGener
       pieces = [];
       length = 0;
     }
-    // The rest is copied, since the source may reuse its buffer for the next piece.
+    // Copy the bytes that do not fill a whole chunk yet, since the source may reuse its buffer for the data that
+    // follow.
     if (rest.length > 0) pieces.push(new Uint8Array(rest));
     length += rest.length;
   }

@@ -18,7 +18,7 @@ export interface LoadOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A file of a group. Its name and its type are safe to use, whoever wrote them. */
+/** A file of a group. Its name and media type are sanitised, so they are safe to use whoever wrote them. */
 export interface GroupFile extends Attachment {
   /**
    * Emits the latest progress, and each change. Completes when the whole file is here, or loading ends. Does not load
@@ -90,7 +90,8 @@ export interface FilesPort {
   /** Fetches a file from the group's keepers. `undefined` if none of them has all of it. */
   kept(file: string): Promise<Uint8Array | undefined>;
   /**
-   * Copies a file that this device has sent in this group from another of the node's groups. Never rejects.
+   * Copies a file from another of the node's groups into this one, provided that this device has sent it here. Never
+   * rejects.
    * @returns whether the other group is still downloading the file, so that the copy follows soon
    */
   copy(file: string): Promise<boolean>;

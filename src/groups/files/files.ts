@@ -47,7 +47,7 @@ const KEEPERS_RETRY_MS = 60_000;
 /** The most bytes that are read from disk for one member at a time: the largest request window of a correct member. */
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
 /**
- * The most recently attached files that are remembered, so that the take-back of an older message does not delete them
+ * How many of the latest attached files are remembered, so that the take-back of an older message does not delete them
  * before they are sent (our choice: more than a user picks before sending).
  */
 const MAX_ATTACHED = 1_024;
@@ -150,7 +150,7 @@ export class Files {
         .then(resolve, (cause: unknown) => reject(notSaved(cause)))
         .then(() => this.#taking.delete(reject));
     });
-    // A download of the same file may be running, and is complete now.
+    // If the same file was being downloaded, finish that download: this device now has the whole content.
     const load = this.#loads.get(file);
     if (load !== undefined) this.#complete(load, 0);
     this.#port.arrived(file);
@@ -162,8 +162,9 @@ export class Files {
   }
 
   /**
-   * Whether the user still needs a file that a take-back would delete. That is so if the file was attached again for a
-   * future message, or if this device attached it and only other people's messages with it were taken back.
+   * Whether the user still needs a file that a take-back would delete. That is so in two cases: the user has attached
+   * the file again, for a future message; or this device attached the file, and all taken-back messages that name it
+   * are other people's.
    * @param keys the encryption keys of the attachments that were taken back
    */
   isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
@@ -234,7 +235,7 @@ export class Files {
     return this.#store;
   }
 
-  /** The content of a file. `undefined` if it is incomplete, and no other group has a copy to give. */
+  /** The content of a file. `undefined` if it is incomplete, and cannot be copied from another of the node's groups. */
   async content(file: string): Promise<Uint8Array | undefined> {
     await (this.isWhole(file) ? this.#check(file) : this.#port.copy(file));
     return this.isWhole(file) ? new Uint8Array(await (await this.#store.blob(file, '')).arrayBuffer()) : undefined;
@@ -376,7 +377,8 @@ export class Files {
   async #begin(load: Load): Promise<void> {
     const { file } = load;
     const found = this.#store.files.has(file) ? await this.#store.find(file) : undefined;
-    // During the lookup, the download may have been stopped, or completed because the user attached the same file.
+    // While the stored chunks were being read, the download may have been stopped, or completed because the user
+    // attached the same file.
     if (this.#loads.get(file) !== load) return;
     load.hashes = found?.hashes;
     load.keepersMs = monotonicMs() + KEEPERS_MS;
@@ -452,7 +454,7 @@ export class Files {
     load?.progress.error(why);
   }
 
-  /** Ends a download after a disk error. The written chunks stay, and the next call resumes from them. */
+  /** Ends a download after a disk error. The written chunks stay, and the file's next download resumes from them. */
   #fail(file: string, cause: unknown): void {
     if (!this.#loads.has(file)) return;
     this.#warnNotSaved(cause);
@@ -478,7 +480,10 @@ export class Files {
       bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
   }
 
-  /** Stops an automatic download that exceeds the quota, or a member could fill the disk with endless files. */
+  /**
+   * Stops an automatic download that exceeds the quota. Otherwise a member could fill the disk by sending file after
+   * file.
+   */
   #leaveOut(file: string): void {
     this.stop(file);
     if (!this.#isFull)

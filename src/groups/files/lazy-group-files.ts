@@ -44,9 +44,9 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
   hasFiles(): boolean;
   /** The files that have yet to be deleted. Call `done` once they are gone. */
   erasures(): { readonly files: readonly Erasure[]; done(): void };
-  /** Whether only messages that were taken back have the attachment. */
+  /** Whether the attachment was in a message that was taken back, and nothing else in the group names its file. */
   isTakenBack(attachment: Attachment): boolean;
-  /** Called when the files are opened, and so have to be closed with the group. */
+  /** Called when the group's file store is opened, so that the group knows to close it when the group closes. */
   opened(): void;
 }
 
@@ -74,7 +74,7 @@ export class LazyGroupFiles {
   #files: Promise<Files> | undefined;
   /** Resolves when the deletions so far are over. Never rejects. */
   #deletions: Promise<void> | undefined;
-  /** True after {@link close}. Only a call of the app opens the files again, and no member's request does. */
+  /** True after {@link close}. Only a call by the app reopens the group's file store. A member's request does not. */
   #isClosed = false;
   /** True if the app has opened the group, and the downloads of the last run have yet to be resumed. */
   #mayResume = false;
@@ -195,7 +195,8 @@ export class LazyGroupFiles {
   }
 
   /**
-   * Call it when this device has sent a message. Files of other groups are copied now, before a member asks for them.
+   * Call it when this device has sent a message. If the message forwards attachments from another of the node's groups,
+   * their files are copied into this group now, before a member asks for them.
    */
   sent(data: unknown): void {
     if (this.#port.dir === undefined || this.#isClosed) return;

@@ -70,7 +70,11 @@ export class RequestWindow {
     return this.#askedBytes === 0 || this.#askedBytes + bytes <= window ? bytes : 0;
   }
 
-  /** Counts a request against the window. @returns the bytes received so far, to pass to {@link got} */
+  /**
+   * Counts a request against the window.
+   * @returns the total bytes received from the member so far. Pass it to {@link got} with the response, for the
+   *   bandwidth estimate
+   */
   asked(bytes: number): number {
     this.#askedBytes += roomFor(bytes);
     return this.#gotBytes;

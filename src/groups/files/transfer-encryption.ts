@@ -43,7 +43,7 @@ export async function open(
   key: Uint8Array,
   pieces: readonly Uint8Array[],
 ): Promise<readonly Uint8Array[] | undefined> {
-  // A page on plain HTTP has no AES, and never asks for it, so such a response fails below.
+  // A page on plain HTTP has no AES, and never requests it. If it gets a response in AES anyway, decryption fails.
   if (form === AES && hasAes()) return openAes(key, NONCE, pieces);
   const bytes = form === CHACHA ? primitives().open(key, NONCE, concat(pieces), NONE) : undefined;
   return bytes && [bytes];

@@ -251,7 +251,7 @@ class Folder implements FileStore {
     await this.#makeWritable(file);
   }
 
-  /** Creates the group's folder again, since the user may have cleaned up the node's `files`. */
+  /** Creates the group's folder again, since the user may have deleted it from `files` in the node's directory. */
   async #makeFolder(): Promise<void> {
     if (!this.#isClosed) await makeDirectory(this.#path);
   }
@@ -322,7 +322,8 @@ class Folder implements FileStore {
       utimesSync(this.pathOf(file), hour, hour);
       chmodSync(this.pathOf(file), READ_ONLY);
     } catch {
-      // Some file systems cannot set a file's time or mode. Then each integrity check hashes the file.
+      // Some file systems cannot set a file's modification time or mode. The time then cannot show that the file is
+      // unchanged, so each integrity check hashes the file.
     }
   }
 

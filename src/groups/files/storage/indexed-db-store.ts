@@ -112,7 +112,7 @@ class PageFiles implements FileStore {
         await this.#put(keyOf(file, chunk), new Uint8Array(await blob.arrayBuffer()));
       await this.#finish(file);
     } catch (error) {
-      // The write has probably failed for lack of space, so the chunks written so far are deleted.
+      // Saving the file has probably failed for lack of space, so delete the chunks that were written so far.
       await this.#remove(file).catch(() => undefined);
       throw error;
     }

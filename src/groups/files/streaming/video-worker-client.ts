@@ -2,7 +2,10 @@
 import { VIDEO_PATH } from './range-request.ts';
 import type { VideoResponse, VideoRequest } from './range-request.ts';
 
-/** How long to wait for the service worker's answer, in ms. An app's own worker never answers. */
+/**
+ * How long to wait for hearsay's service worker to confirm that it is installed, in ms. If the page has the app's own
+ * service worker instead, no answer comes.
+ */
 const ANSWER_MS = 1_000;
 /**
  * The most audio and video files with a valid streaming URL. Beyond that, the oldest URL stops working until the app
