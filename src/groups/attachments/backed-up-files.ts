@@ -126,7 +126,8 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
     const keys = [...saved.keys()].filter((key) => key.startsWith(APP_VALUES + prefix));
     return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
   };
-  // Taken-back files are still on disk if the take-back has just arrived, or the group has not run since.
+  // Leave the user's taken-back files out of the backup. They are still on disk if the take-back has just arrived, or
+  // the group has not run since.
   const { files } = new FileGarbageCollector(index, {
     our,
     hasFolder: true,

@@ -15,13 +15,19 @@ export interface ForwardedPort {
   failed(cause: unknown): void;
 }
 
-/** How long members are told to ask again soon for a file that another group loads, in ms (our choice). */
+/**
+ * A member may request a forwarded file that this node is still downloading in the group that the file came from. For
+ * this long, in ms, the member is told to retry soon, instead of being told that the file is missing (our choice).
+ */
 const COMING_MS = 30_000;
 
 export class ForwardedFiles {
   readonly #port: ForwardedPort;
   readonly #copying = new Map<string, Promise<void>>();
-  /** Files that another group has yet to download, with the time at which the wait began. */
+  /**
+   * The files that will be copied into this group once another of the node's groups has downloaded them, each with the
+   * time at which that download was requested.
+   */
   readonly #awaited = new Map<string, number>();
 
   constructor(port: ForwardedPort) {
@@ -29,9 +35,9 @@ export class ForwardedFiles {
   }
 
   /**
-   * Copies a file that this device has sent in this group from another group of the node. If no other group has the
-   * whole file, it resolves without a copy: a group whose messages name the file downloads it, and the copy follows
-   * later. Rejects if copying fails.
+   * Copies a file from another of the node's groups into this one, provided that this device has sent it here. If no
+   * other group has the whole file, it resolves without a copy: a group whose messages name the file downloads it, and
+   * the copy follows later. Rejects if copying fails.
    */
   copy(file: string): Promise<void> {
     if (!this.#port.isSentHere(file)) return Promise.resolve();

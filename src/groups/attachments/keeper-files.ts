@@ -24,8 +24,9 @@ const KEPT_BYTES: number = 8 * 2 ** 20;
 /** The most files of a person at a keeper, each of which is checked after every start (our choice). */
 const MAX_KEPT = 32;
 /**
- * Files beyond the user's upload allowance are only looked up at a keeper, so that the app learns which ones the keeper
- * lacks. These are the most files to look up, and their greatest age in ms (our choices).
+ * Only the user's latest files, up to a limit, are uploaded to a keeper. Other recent files are merely looked up there,
+ * so that the app learns which ones the keeper lacks. These are the most files to look up, and their greatest age in ms
+ * (our choices).
  */
 const MAX_RECENT = 64;
 const RECENT_MS: number = 24 * 60 * 60 * 1000;
@@ -65,14 +66,14 @@ export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCi
 export interface SentFile {
   readonly attachment: Attachment;
   readonly atMs: number;
-  /** True if this device sent the file, and not another one of the user. */
+  /** True if this device sent the file, and false if another of the user's devices did. */
   readonly isSentHere: boolean;
 }
 
 export interface KeeperFilesPort {
   readonly links: Pick<KeeperLinks, 'close' | 'follow' | 'put' | 'read' | 'release'>;
   readonly clock: Clock;
-  /** The id of the group's own store at that keeper. */
+  /** The id of the store in which the keeper holds the group's messages. Each file has a separate store. */
   storeIdAt(keeper: PeerId): string | undefined;
   /** The files in the user's messages, oldest first. */
   sent(): readonly SentFile[];
@@ -80,13 +81,15 @@ export interface KeeperFilesPort {
   content(file: string): Promise<Uint8Array | undefined>;
   /** Taken-back files that the keeper may still have. Call `done` once they are deleted there. */
   takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
-  /** Reports the keepers after a change of the list, or of the files that they have. */
+  /**
+   * Reports the group's keepers for `group.keepers`, whenever the set of keepers or the files that they have change.
+   */
   list(keepers: readonly Keeper[]): void;
 }
 
 /**
- * A file of the user to track at keepers. If it is among the latest that fit the upload allowance (`isLatest`), it is
- * uploaded. Otherwise it is only looked up, so that the app can warn that a keeper lacks it.
+ * A file of the user to track at keepers. If it is among the latest that fit the limit on one person's uploads to a
+ * keeper (`isLatest`), it is uploaded. Otherwise it is only looked up, so that the app can warn that a keeper lacks it.
  */
 interface Wanted extends SentFile {
   readonly name: string;
@@ -234,7 +237,8 @@ export class KeeperFiles {
         this.#port.links.release(keeper, fileCipherFor(keeper, attachment).storeId, done),
       );
       if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
-      // The refusal `not-yours` needs no retry: the device that uploaded the file deletes it.
+      // The refusal `not-yours` means that the keeper does not regard this device as the file's uploader. It needs no
+      // retry: the device that uploaded the file deletes it.
       if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
     }
     takenBack.done();
@@ -266,8 +270,8 @@ export class KeeperFiles {
   }
 
   /**
-   * Checks whether a keeper has a file, and uploads it if it is among the user's most recent files that fit the upload
-   * allowance.
+   * Checks whether a keeper has a file, and uploads it if it is among the user's most recent files that fit the limit
+   * on one person's uploads to a keeper.
    * @returns whether the file's state at the keeper is known now
    */
   async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
@@ -282,7 +286,7 @@ export class KeeperFiles {
     const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
     const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
     if (isWhole && !state.isClosed) this.#port.links.close(keeper, storeId);
-    // An evicted file is not uploaded again, since it would evict another one.
+    // A file that the keeper has evicted for lack of space is not uploaded again, since that would evict another file.
     const mayPut = isLatest && !isWhole && !state.isClosed && !isCut && !verdicts.has(name);
     const verdict = mayPut ? await this.#put(keeper, attachment, state) : isWhole ? 'kept' : 'lacking';
     if (mayPut && verdict !== 'absent')
