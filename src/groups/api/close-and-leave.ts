@@ -96,8 +96,9 @@ export class Closing {
     await group.shell!.eraseApps();
     await group.files.remove();
     await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
-    // Wipe the topics of earlier protocol versions, too. Until a member has received the goodbye, only the app's values
-    // go: members who have missed the upgrade can learn of it, and so of the goodbye, only in an earlier topic.
+    // Also wipe the data that the group has saved under earlier protocol versions, each of which has its own topic. If
+    // no member has received the goodbye yet, wipe only the app's values there: members who have missed the upgrade can
+    // learn of it, and so of the goodbye, only in an earlier version's topic.
     await group.shell!.commandEarlier((core) => core.wipe(isHeard ? '' : APP_VALUES));
     await this.#stop();
     await this.#port.left(group.name, isHeard);

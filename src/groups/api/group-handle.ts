@@ -329,8 +329,8 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   /**
    * Pauses the handle while its I/O adapter is replaced, as at a protocol upgrade. Commands wait until the new adapter
-   * is attached ({@link followShell}), and the app's outgoing messages until this device has caught up there
-   * ({@link joined}). {@link release} ends both waits.
+   * is attached ({@link followShell}), and the app's outgoing messages until this device has caught up with the members
+   * through that adapter ({@link joined}). {@link release} ends both waits.
    */
   hold(): void {
     this.#joining.stage$.next('switching');
@@ -358,7 +358,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#joining.admitted();
   }
 
-  // The methods below close and leave the group. `closing.ts` has the logic.
+  // The methods below close and leave the group. `close-and-leave.ts` has the logic.
 
   /** Whether the group is closed, or is being closed or left. @internal */
   get isEnding(): boolean {

@@ -60,7 +60,7 @@ export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'>
   readonly protocol: GroupProtocol;
 }
 
-/** A group, for `node.me`, which keeps all devices of one person in it. */
+/** The view of any open group that `node.me` uses to keep all of the user's devices in that group. */
 export interface DeviceGroup
   extends
     Pick<Group, 'name' | 'people' | 'people$' | 'renew' | 'leave' | 'close'>,

@@ -38,11 +38,11 @@ export interface HandlePort {
   /** Makes a link to the group that any member can honour. The group of a user's devices has no invites. */
   linkForAnyMember?(options: LinkOptions): Promise<string>;
   /**
-   * Reports that the group closes. The group has closed once `closing` resolves; if `closing` rejects, the group stays
-   * open.
+   * Tells the node that the group has begun to close. The group has closed once `closing` resolves; if `closing`
+   * rejects, the group stays open.
    */
   closes(closing: Promise<void>): void;
-  /** Reports that the user leaves the group with these devices. */
+  /** Tells the node that the user is leaving the named group, and which of the user's devices are leaving. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
   /**
    * Whether the user has accepted an invite link to the group, and this device's new grant may not have arrived yet.
@@ -53,8 +53,13 @@ export interface HandlePort {
    * sequence number and Lamport timestamp.
    */
   remembers(name: string, past: PastMembership): Promise<void>;
-  /** Upgrades the group to this protocol version, in the same handle, unless it has reached that version. */
+  /**
+   * Upgrades the group to the given protocol version, unless it has reached that version. The app's handle stays valid.
+   */
   moves(version: number): Promise<void>;
-  /** Reports that the group was left for good. @param isHeard `false` if the goodbye has yet to reach anybody */
+  /**
+   * Tells the node that this device has left the group for good.
+   * @param isHeard `false` if the goodbye has yet to reach anybody
+   */
   left(name: string, isHeard: boolean): Promise<void>;
 }

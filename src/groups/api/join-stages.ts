@@ -12,7 +12,10 @@ import type { HistoryView } from '../history/history-view.ts';
 import { refusalOf } from './refusal-errors.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 
-/** How long a write waits for this device's admission, in ms: as long as a newcomer waits for the history. */
+/**
+ * How long a call such as `send` or `invite` waits for this device's admission to the group, in ms: as long as a
+ * newcomer waits for the history.
+ */
 const ADMISSION_MS = 5_000;
 
 type Stage = 'switching' | 'joining' | 'ready';
@@ -58,7 +61,7 @@ export class JoinStages<T> {
     return this.stage$.value === 'switching';
   }
 
-  /** Whether this device is still joining the group, so that a write has to wait for {@link admitted}. */
+  /** Whether this device is still joining the group, so that a call such as `send` has to wait for {@link admitted}. */
   get isPending(): boolean {
     return this.stage$.value !== 'ready' || !this.#reported.isKnown;
   }
@@ -102,8 +105,8 @@ export class JoinStages<T> {
   }
 
   /**
-   * Sends the messages that the user wrote before joining, once this device is up to date. After a failure, the next
-   * tick retries.
+   * Sends the pending messages, which the user wrote in a private group that this group has replaced, once this device
+   * is up to date. After a failure, the next tick retries.
    */
   async sendPending(): Promise<void> {
     const [group, view] = [this.#group, this.#view];

@@ -14,9 +14,10 @@ import { compareOutputs } from '../../marks/compare-schema-outputs.ts';
 import type { Group } from '../group.ts';
 
 /**
- * Bounds the memory for schemas (our choice). It limits the schemas that share one facade of a group, and the cached
- * fingerprints (serialisations of a schema's structure). It also limits the separate facades for schemas that contain
- * functions and have equal fingerprints: further ones are assumed to come from a render loop, and share a facade.
+ * Bounds the memory for schemas (our choice). A facade is a `Group` object whose `send` validates by a caller's schema,
+ * and a fingerprint is a serialisation of a schema's structure. This number limits the schemas that share one facade,
+ * and the cached fingerprints. It also limits the separate facades for schemas that contain functions and have equal
+ * fingerprints: further such schemas are assumed to come from a render loop, and share a facade.
  */
 const MAX_SCHEMAS = 16;
 
@@ -28,7 +29,10 @@ interface Writer {
 interface SharedFacade {
   readonly facade: Group;
   readonly schemas: Schema[];
-  /** How many facades of the group were made so far for schemas that have this same structure. */
+  /**
+   * How many facades (`Group` objects that validate by a caller's schema) were made so far for schemas with the same
+   * structure as this facade's.
+   */
   readonly count: number;
 }
 
@@ -38,8 +42,8 @@ export class SchemaFacades {
   #latest: Group | undefined;
 
   /**
-   * Returns the facade of the group whose `send` and `edit` validate by this schema. Without a schema, it returns the
-   * same facade as last time.
+   * Returns a facade of the group: a `Group` object whose `send` and `edit` validate by the given schema. Without a
+   * schema, it returns the same facade as last time.
    * @param writer the group's handle, which does the sending
    * @param first the handle's default facade, which is used for the first schema
    */
@@ -51,8 +55,8 @@ export class SchemaFacades {
   #add(writer: Writer, first: Group, schema: Schema): Group {
     const { look, hasCode } = fingerprintOf(schema);
     let shared = this.#byFingerprint.get(look);
-    // A schema that contains functions gets its own facade, up to a limit, even if it looks like an earlier schema:
-    // functions with equal source text may close over different values.
+    // Schemas with the same structure normally share one `Group` object (a facade). A schema that contains functions
+    // gets its own, up to a limit: functions with equal source text may close over different values.
     if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
       const schemas: Schema[] = [];
       const own: Pick<Group, 'send' | 'edit'> = {
@@ -70,7 +74,7 @@ export class SchemaFacades {
 }
 
 /**
- * Picks the schema with which a shared facade validates outgoing data.
+ * Picks the schema that validates outgoing data when several schemas of equal structure share one `Group` object.
  * @returns the first schema if all of them produce the same output, or else a schema that refuses the data
  */
 function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
@@ -103,7 +107,8 @@ function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCo
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()
         : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
-    // A default value may be computed anew at each access, so the fingerprint omits it.
+    // A default value may be computed anew at each access. So it counts as code, and is left out of the serialised
+    // structure by which schemas are compared.
     hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
     if (key === 'defaultValue') return 0;
     if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);

@@ -30,8 +30,8 @@ export const DISCARDED_FILES = 'discarded/';
  */
 export const UNREDACTED = 'keeper-erased/';
 /**
- * The database keys of the lowest sequence number that this device's next stored message may have, and of the number of
- * its last ephemeral message.
+ * Two database keys. `NEXT_NUMBER` holds the lowest sequence number that this device's next stored message may have,
+ * and `LAST_EPHEMERAL` the sequence number of its last ephemeral message.
  */
 export const NEXT_NUMBER = 'next';
 export const LAST_EPHEMERAL = 'passing';
@@ -80,7 +80,7 @@ export interface SavedValues extends ReadonlyMap<string, unknown> {
 
 /**
  * Restores the membership log, the keyring and the message log from the saved values.
- * @returns the map's signed entries
+ * @returns the signed entries of the group's shared map
  */
 export function restore(
   saved: SavedValues,

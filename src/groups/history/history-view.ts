@@ -34,7 +34,8 @@ export class HistoryView<T> {
   /** Applies the options with which the app opens the group, perhaps not for the first time. */
   use({ schema, latest }: Pick<GroupOptions<T>, 'schema' | 'latest'>): void {
     if (schema !== undefined) this.show(this.history.reread({ schema }));
-    // Opening the group again never shortens the history, because the first caller may rely on all of it.
+    // The option `latest` limits the history only when the app first opens the group. Later calls never shorten the
+    // history, because earlier callers may rely on all of it.
     if (latest === undefined || !this.#isOpened) this.history.showOlder(latest);
     this.#isOpened = true;
     this.listSoon();

@@ -34,8 +34,8 @@ export interface PendingMessage {
   readonly data: unknown;
   readonly at: number;
   /**
-   * The id of the original message that this one is a copy of. Of several copies with the same origin, the app sees
-   * only one.
+   * Set if the author has signed this message again, as in a merge of groups: the id of the original. Of several copies
+   * of one original, the app sees only one.
    */
   readonly origin?: string | undefined;
   readonly changes?: Entry['changes'];
@@ -177,8 +177,9 @@ export class History<T> {
     const unknown = this.#stored.size === 0 ? entries : entries.filter((entry) => !isKnown(entry));
     this.#count(entries);
     const from = this.#fromRank;
-    // Until the app opens the group, no starting point of the history is set, and no entry is shown. That avoids
-    // reading each entry's timestamp (`order`), which would decode it from disk.
+    // Until the app opens the group and chooses how many messages to show, `from` is unset and all entries count as
+    // older than the visible history. That avoids reading each entry's timestamp (`order`), which would decode it from
+    // disk.
     const shown = from === undefined ? [] : unknown.filter(({ order }) => order >= from);
     this.#older.clear();
     this.#older.add(from === undefined ? unknown : unknown.filter(({ order }) => order < from));
@@ -270,8 +271,8 @@ export class History<T> {
     const stored = this.#stored.get(id);
     if (stored?.message?.from.me !== true) return undefined;
     const { number, origin, signed } = stored.entry;
-    // Number 0 marks a message that still waits to be copied from a replaced private group. It gets another id in this
-    // log, so an edit or a take-back names it by the id of its original.
+    // Sequence number 0 marks a message that still waits to be copied from a replaced private group. Its copy in this
+    // group's log will get another id, so an edit or a take-back names it by the id of its original.
     if (number === 0) return origin === undefined ? undefined : { id: origin };
     return { id, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
   }
@@ -286,7 +287,11 @@ export class History<T> {
     return this.#receipts.all;
   }
 
-  /** Notes that a person has this user's messages up to these sequence numbers. @returns whether any number rose */
+  /**
+   * Records a delivery receipt: the person has received this user's messages up to the given sequence numbers, one for
+   * each of the user's devices.
+   * @returns whether any number rose
+   */
   addReceipt(id: PeerId, numbers: ReceiptNumbers): boolean {
     const person = this.#senders.personOf(id);
     if (person === undefined || person.devices.includes(this.#senders.self.id)) return false;
@@ -536,7 +541,10 @@ function isForReaders(entry: Entry): boolean {
   return entry.changes === undefined && entry.takeBack === undefined && !isUpgradeNotice(entry);
 }
 
-/** Turns an exception, such as that for an asynchronous schema, into a failed check, so that no event is lost. */
+/**
+ * Runs a schema validation, and turns an exception into a failed result. An asynchronous schema throws, for example,
+ * and that must not abort the handling of the group's event.
+ */
 function guarded<V>(check: () => V): V | { readonly ok: false; readonly reason: string } {
   try {
     return check();

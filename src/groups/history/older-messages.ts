@@ -30,8 +30,8 @@ export class OlderMessages {
   }
 
   /**
-   * Removes and returns the newest message. Messages are decoded from disk lazily, and this needs only each author's
-   * last one.
+   * Removes and returns the newest message. Messages are decoded from disk lazily, and finding the newest decodes only
+   * each author's last one.
    */
   takeNewest(rankOf: (entry: Entry) => number): Entry | undefined {
     let [newest, newestRank]: [Entry | undefined, number] = [undefined, -Infinity];

@@ -31,7 +31,10 @@ export interface PersonalState {
    * `null` until this device knows these numbers.
    */
   readonly baseline: Marks | null;
-  /** Receipts: by person, the last number that the person has from each of this user's devices. */
+  /**
+   * Delivery receipts: for each person, the sequence number of the last message that the person has received from each
+   * of this user's devices.
+   */
   readonly got: Values;
   readonly mutes: Readonly<Record<PeerId, Mute>>;
 }
@@ -39,13 +42,16 @@ export interface PersonalState {
 export interface PersonalPort<T> {
   readonly history: History<T>;
   command(run: (core: GroupCore) => void): Promise<void>;
-  /** The app's view has changed. @param shown messages that an unmuting shows for the first time */
+  /**
+   * Called when the history as the app sees it has changed.
+   * @param shown messages that are visible for the first time, because their author was unmuted
+   */
   changed(shown: readonly Message<T>[]): void;
 }
 
 /**
- * The database keys of the personal state, among the app's saved values. Older releases (up to version 5 of the on-disk
- * data format) saved no read marks by author, but one position in the history under `read`.
+ * The database keys of the user's read marks, receipts and mutes, among the app's saved values. Older releases (up to
+ * version 5 of the on-disk data format) saved no read marks by author, but one position in the history under `read`.
  */
 const [MARKS, POSITION, GOT, MUTED, MUTES] = ['marks', 'read', 'got', 'muted', 'mutes'] as const;
 const BASELINE = 'baseline';
@@ -86,7 +92,7 @@ export class PersonalStore<T> {
   }
 
   /**
-   * Sets the first read marks, if there are none.
+   * Initialises the user's read marks from the stored messages, unless this device has saved read marks already.
    * @param entries all stored entries, each author's sorted by number
    * @param isMember `false` for a device that has yet to get the membership log
    */
@@ -201,8 +207,9 @@ export class PersonalStore<T> {
 
   /**
    * Mutes or unmutes people.
-   * @param choose returns for each person whether to mute, and a version if the choice applies on all of the user's
-   *   devices. It runs inside the commit, since another call may change the mutes first
+   * @param choose returns for each person whether to mute, and, if the choice applies on all of the user's devices, a
+   *   version number: among those devices the highest wins. It runs inside the commit, since another call may change
+   *   the mutes first
    */
   async #setMutes(
     choose: (mutes: PersonalState['mutes']) => readonly (readonly [PeerId, boolean, number | undefined])[],

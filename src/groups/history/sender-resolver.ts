@@ -14,7 +14,10 @@ export class SenderResolver {
   readonly self: Sender;
   #people: ReadonlyMap<PeerId, KnownPerson> = new Map();
   #muted: ReadonlySet<PeerId> = new Set();
-  /** The senders who are not muted, by device. A person's devices share one object, so 10,000 messages need few. */
+  /**
+   * The senders who are not muted, by device. All messages from one person's devices share one `Sender` object, which
+   * saves memory.
+   */
   readonly #byDevice = new Map<PeerId, Sender>();
 
   constructor(our: PeerId, name: string) {
