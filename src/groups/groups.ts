@@ -113,7 +113,8 @@ export class Groups {
   readonly #joining = new Map<string, Promise<AnyHandle>>();
   /**
    * For each group handle, a promise that resolves one event-loop turn after the latest caller got the handle. The next
-   * caller waits for it in `#handOut`.
+   * caller of `node.group` waits for it, so that it can reopen the group if the earlier caller closes it at once, as
+   * React's StrictMode does.
    */
   readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
   readonly #facades = new WeakMap<AnyHandle, SchemaFacades>();

@@ -101,7 +101,10 @@ export class MembershipCalls {
     await this.#port.moves(protocol.successor);
   }
 
-  /** Upgrades to the newest protocol. A group of v1 goes by way of v2, where release 9ff840f looks for it. */
+  /**
+   * Upgrades the group to the newest protocol version. A group of v1 moves to v2 first, since members who run release
+   * 9ff840f can follow it only as far as v2.
+   */
   async upgrade(): Promise<void> {
     const group = this.#group;
     if (group.protocol.isNewest) return;

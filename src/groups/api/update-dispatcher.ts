@@ -21,8 +21,8 @@ import type { MemberAndSyncState } from './member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
 /**
- * A tick that is later than this, in ms, was throttled by the browser in a hidden tab, so the next update runs it (our
- * choice).
+ * How long a tick may be overdue, in ms (our choice). After that, the browser is assumed to throttle the timers of a
+ * hidden tab, and the core's next update runs the tick.
  */
 const MAX_TIMER_DELAY_MS = 1_000;
 
@@ -45,7 +45,10 @@ export interface UpdateDispatcherPort<T> {
   readonly heartbeats: PresenceDriver;
   readonly joining: JoinStages<T>;
   readonly sharing: Pick<SharedReplicas, 'all'>;
-  /** `move` upgrades the group to the next protocol version. If it fails, the next start tries again. */
+  /**
+   * `move` upgrades the group to the next protocol version. If it fails, the upgrade is tried again when the group next
+   * starts.
+   */
   readonly calls: { move(): Promise<void> };
 }
 

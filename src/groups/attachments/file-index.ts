@@ -111,8 +111,8 @@ export class FileIndex {
   }
 
   /**
-   * For the id of an entry with files: the id of the message that the entry is, or edits. `undefined` until the index
-   * has that entry.
+   * Maps the id of a log entry with files to the id of its message: for an edit, the edited message, and otherwise the
+   * entry itself. `undefined` until the index has that entry.
    */
   messageOf(entry: string): string | undefined {
     this.#read();

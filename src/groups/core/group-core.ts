@@ -87,8 +87,8 @@ export class GroupCore {
 
   /**
    * Runs the periodic work. Call it every few seconds.
-   * @param maySign whether the tick may sign statements, as for a key rotation. `false` in the topic of a protocol
-   *   version from which this device has upgraded
+   * @param maySign whether the tick may sign statements, as for a key rotation. After a protocol upgrade, the previous
+   *   version's core keeps running for members who have not upgraded, and gets `false`
    */
   tick(maySign: boolean = true): void {
     const { event, ring, kept, shared, neighbours, sync, ephemeral } = this.#parts;
@@ -99,8 +99,9 @@ export class GroupCore {
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
     neighbours.tick();
-    // The broadcast of a change to an app's replica may have missed a member, so those replicas are polled. An app that
-    // opens a hundred documents ticks a hundred times, and each poll summarises all of them, so polls are rate-limited.
+    // The broadcast of a change to an app's replica, such as a Yjs document, may have missed a member, so those
+    // replicas are polled. Each poll summarises all of them, and `tick` may be called more often than the timer fires,
+    // so polls are rate-limited.
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
       this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();

@@ -152,8 +152,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   begin(values: DurableValues): this {
     this.#values = values;
     this.#core = this.#makeCore(this.#retention);
-    // This device also hosts an encrypted store for other members, like a keeper. They may have uploaded changes of the
-    // app's replicas there, and reading those needs the keeper client, so load its code.
+    // Like a keeper, this device hosts an encrypted store for the other members. They may have uploaded changes to
+    // shared data there, such as Yjs documents. Reading those needs the keeper client, so load its code.
     if (values.saved.size > 0) this.#loadKeepers();
     return this;
   }
@@ -168,7 +168,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       keepers.onFriends(() => this.#befriend()),
       keepers.onMailboxItems((...item) => this.#openMailboxItem(...item)),
     ];
-    // Wait for the keeper client's code to load. The subscription ends by itself then. Otherwise the global
+    // Wait for the keeper client's code to load, and then end the subscription. A lasting subscription to the global
     // `keeperCode$` would leak this shell, since a node that stops does not close each shell.
     const code = keeperCode$.pipe(takeWhile((loaded) => loaded === undefined, true)).subscribe((loaded) => {
       if (loaded !== undefined) this.#core.keepers.attach(loaded);
@@ -225,7 +225,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     await Promise.all([this.earlier?.command(run), this.earlier?.commandEarlier(run)]);
   }
 
-  /** Ticks the cores in the topics of earlier protocol versions. Call it every few seconds. */
+  /**
+   * Ticks the cores that still run this group under earlier protocol versions, after an upgrade. Call it every few
+   * seconds.
+   */
   tickEarlier(): void {
     this.commandEarlier((core) => core.tick(!core.protocol.isUpgradable)).catch(() => undefined);
   }
@@ -414,8 +417,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   receivedReceipt(from: PeerId, content: Uint8Array): void {
-    // If this device fails to process the delivery receipt, it sends the neighbour a new anti-entropy `hello` instead
-    // of an error. That fetches the neighbour's version vector, which says all that the lost receipt did.
+    // If this device fails to process the delivery receipt, it starts anti-entropy with that neighbour again. That
+    // fetches the neighbour's version vector, which shows which messages it has, just as the lost receipt did.
     const answer: CommandAnswer = (refused) => refused !== undefined && this.#core.refused(from);
     this.#runEvent((core) => core.receiveReceipt(from, dataIn(content)), answer);
   }
@@ -425,7 +428,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       return this.files.asked(from, payload, answer);
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
-    // The sender does not learn the real reason for a refusal.
+    // If the core refuses the anti-entropy packet, its sender gets only `forbidden`, and not the real reason.
     const done: CommandAnswer = (refused) => answer(refused && 'forbidden');
     this.#runEvent((core) => core.received(from, sealed), done, true);
   }

@@ -52,8 +52,8 @@ export type GroupUpdate =
   | { readonly type: 'voids'; readonly entries: readonly Entry[] }
   /**
    * A change in the log entries of apps that run in the group: some were added or stopped counting, or this device has
-   * come to have, or to lack, all that it knows of. The updates about messages (`all`, `messages` and `dropped`) never
-   * contain such entries.
+   * found that it lacks some, or has received the last one that it lacked. The updates about messages (`all`,
+   * `messages` and `dropped`) never contain such entries.
    */
   | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }

@@ -73,8 +73,9 @@ export class GroupJoiner {
   }
 
   /**
-   * Rejoins a group that this device had left. At the first request, the inviter lacked its goodbye, took it for a
-   * member, and signed no grant. So this waits until the goodbye is delivered, and asks again.
+   * Rejoins a group that this device had left. At the first request, the inviter had not received this device's
+   * goodbye, still took the device for a member, and signed no grant. So this method waits until the goodbye is
+   * delivered, and asks again.
    */
   async #return(handle: AnyHandle, inviter: JoinRoute, isRead: () => boolean): Promise<void> {
     await (await handle.departures()).isGoodbyeDelivered(GOODBYE_WAIT_MS);
@@ -149,8 +150,8 @@ export class GroupJoiner {
   }
 
   /**
-   * Checks that the local name is free before the invite link is used up. It asks the inviter which group the link is
-   * for only if a group here may have that name.
+   * Checks that the local name for the group to be joined is free, before the invite link is used up. Only if an
+   * existing group may have that name does it ask the inviter which group the link is for.
    */
   async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
     if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
@@ -185,8 +186,8 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // Treat the group as having content if it has another device of the user, which may have written in it while this
-    // one was offline.
+    // The group that has the name counts as `written`, which means not empty, also if another of the user's devices is
+    // in it: that device may have written there while this one was offline.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 

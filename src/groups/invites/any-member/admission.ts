@@ -1,8 +1,8 @@
 /**
  * The member's side of an any-member link: an invite that works while the inviter is offline (docs/protocol/joining.md,
  * "The exchange"). A newcomer pokes the agent `groups` with a request, and then subscribes for the answer: an offer of
- * free link keys, the welcome, or a refusal. Only the poke changes anything, so a newcomer can ask again after a lost
- * answer.
+ * free link keys, the group's credentials, or a refusal. Only the poke changes anything, so a newcomer can ask again
+ * after a lost answer.
  */
 import { fact, refuse } from '../../../base/agent.ts';
 import type { Effect } from '../../../base/agent.ts';
@@ -43,7 +43,11 @@ export class Admission {
   /** When this node last began to wait for the other members of each group. */
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
-  /** @param changed called before an admitted device gets the group's credentials. It never rejects */
+  /**
+   * Creates the member's side of any-member links.
+   * @param changed lets this node record the use of its own invite links. It is awaited before an admitted device gets
+   *   the group's credentials, and never rejects
+   */
   constructor(port: AnyMemberLinkPort, changed: (handle: AnyHandle) => Promise<void>) {
     [this.#port, this.#changed] = [port, changed];
   }

@@ -11,8 +11,8 @@ import type { KeyGrant } from './link-statements.ts';
 /** A link key, which stands for one use of a link. */
 export interface LinkKey extends KeyGrant {
   /**
-   * The link key's evaluated grant. `undefined` if the grant does not count: the inviter was removed, or exceeded a
-   * size limit.
+   * The link key's grant in the membership log. `undefined` if the grant does not count: the inviter was removed, or
+   * exceeded a size limit.
    */
   readonly grant: Grant | undefined;
   /** The devices that the link key has admitted: at most one, unless somebody cheats. */
