@@ -32,7 +32,10 @@ const MAX_BYTES = 65_320;
 const FIRST_CLOCK = 1e12;
 /** The payload that asks the other devices for their awareness states. */
 const QUERY = null;
-/** The last awareness clock of each document that was open in this process. */
+/**
+ * The last awareness clock (the counter that orders a Yjs client's cursor updates) of each document that was open in
+ * this process. If the document opens again, its clock continues above that value.
+ */
 const lastClocks = new WeakMap<object, number>();
 
 export class AwarenessSync {
@@ -116,8 +119,8 @@ export class AwarenessSync {
   }
 
   /**
-   * Withdraws the local cursor from the other devices. The next change or renewal shows it again, since the user may
-   * cancel the closing of the tab.
+   * Withdraws the local cursor from the other devices. The next change or periodic renewal of the awareness state shows
+   * it again, because this also runs on a browser's `beforeunload`, after which the user may still keep the tab open.
    */
   async #hide(): Promise<void> {
     if (!this.#isShown) return;
@@ -212,7 +215,10 @@ export class AwarenessSync {
     }
   }
 
-  /** Yjs accepts updates about any client from anybody. This check lets a device update only its own client. */
+  /**
+   * Whether an awareness update is only about the sending device's own Yjs client id. Yjs does not check that, so a
+   * device could otherwise change the cursors of others.
+   */
   #isAboutItself(device: PeerId, update: Uint8Array): boolean {
     const [count, client] = leadingVarints(update);
     if (count !== 1 || client === undefined || client === this.#awareness.clientID) return false;

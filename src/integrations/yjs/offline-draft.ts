@@ -55,8 +55,8 @@ export class OfflineDraft implements Companion {
   }
 
   /**
-   * Saves an edit made while disconnected. The first edit saves a snapshot beside the document's existing update log,
-   * so nothing has to be read and nothing is overwritten.
+   * Saves an edit made while disconnected. The first such edit saves a snapshot of the whole document, in addition to
+   * the updates already on disk. So those updates need not be read, and none is overwritten.
    */
   readonly #changed = (update?: Uint8Array): void => {
     if (this.#disk !== undefined) return this.#disk.save(update);

@@ -80,15 +80,17 @@ export class SharedDocument implements Companion {
   readonly #subscription: { unsubscribe(): void };
   /**
    * The attached `Y.Doc` from which snapshots, anti-entropy summaries and deltas are computed. All other attached
-   * documents are kept equal to it. When the last document detaches, it keeps this role.
+   * documents are kept equal to it. If no `Y.Doc` is attached any more, this field still holds the one that detached
+   * last.
    */
   #primary: Attached | undefined;
   #shared: Shared | undefined;
   /** Local updates that have not been broadcast yet. */
   #unsent: Uint8Array[] = [];
   #summary: Summary | undefined;
-  /** Counts applied updates. `#parts` counts the deltas received from members. */
+  /** Counts the updates applied to the document, which shows whether a received update has changed anything. */
   #revision = 0;
+  /** Counts the parts of anti-entropy deltas received from members, which shows whether a sync is still progressing. */
   #parts = 0;
   #resyncedMs = -Infinity;
   #isTooLarge = false;

@@ -24,10 +24,16 @@ export interface PartLimits {
 /** The writer's position in the structs of one Yjs client. */
 interface ClientCursor {
   readonly structs: readonly Struct[];
-  /** The receiver's Yjs clock for this client, before it applies the part of the delta that is being written. */
+  /**
+   * The receiver's state vector entry (clock) for this Yjs client, before the receiver applies the part of the delta
+   * that is being written.
+   */
   readonly fromClock: number;
   readonly fromIndex: number;
-  /** The receiver's Yjs clock for this client, once it has applied the structs written so far. */
+  /**
+   * The state vector entry (clock) that the receiver will have for this Yjs client, once it has applied the structs
+   * written to the delta so far.
+   */
   clock: number;
   index: number;
   /**
