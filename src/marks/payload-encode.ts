@@ -65,9 +65,9 @@ export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: n
 }
 
 /**
- * Encodes a value with the reusable writer, and returns what `take` makes of the bytes.
- * @param take receives the encoded bytes, which are valid until `take` returns. If `isLent`, they are in a pooled
- *   buffer that `take` now owns, and may retain
+ * Encodes a value as CBOR with the reusable `Writer`, passes the bytes to the callback `take`, and returns its result.
+ * @param take receives the encoded bytes, which are valid until `take` returns. If its second argument, `isLent`, is
+ *   true, they are in a pooled buffer that `take` now owns, and may retain
  */
 function encodeWith(
   value: unknown,
@@ -79,7 +79,7 @@ function encodeWith(
   const writer = idleWriter ?? new Writer();
   idleWriter = undefined;
   const bytes = writer.encode(value, maxBytes, maxDepth, headroom, take);
-  // The writer is not reused after an error, which leaves it in an undefined state.
+  // Release the `Writer` for reuse only after a successful encoding, because an error leaves it in an undefined state.
   idleWriter = writer;
   return bytes;
 }
@@ -92,7 +92,7 @@ function lentCopyOf(bytes: Uint8Array, isLent: boolean): Uint8Array {
   return copy;
 }
 
-/** Copies the result out of the writer, in half the time of `slice`. */
+/** Copies encoded bytes out of the encoder's buffer, in half the time of `slice`. */
 function copyOf(bytes: Uint8Array, isLent: boolean): Uint8Array {
   const copy = new Uint8Array(bytes.length);
   copy.set(bytes);

@@ -32,7 +32,10 @@ export const CONFIG_PATH = '/~/gossip/config';
 /** The mark of facts and pokes that change the gossip config. */
 export const GOSSIP_CONFIG_MARK = 'gossip-config';
 
-/** The mark of the poke behind `app.publish`, whose data are the effect that `marks.invent` returns. */
+/**
+ * The mark of the poke that `app.publish` sends to the agent. The poke's data are an effect that publishes the message,
+ * the same as a handler would get from `marks.invent`.
+ */
 export const GOSSIP_PUBLISH_MARK = 'gossip-publish';
 
 /**

@@ -24,8 +24,9 @@ export function fromSaved(saved: unknown): unknown {
 }
 
 /**
- * The values of `pass`, and then those of `hear` and `tell`, from least to most permissive. Of two concurrent writes,
- * the less permissive wins. Labels, and values from newer releases, rank below all listed values.
+ * The values of the gossip config's field `pass` (the first three), and those of `hear` and `tell` (the rest), each
+ * from least to most permissive. If two of the user's devices write a field concurrently, the less permissive value
+ * wins. Labels, and values from newer releases, rank below all listed values.
  */
 const BY_PERMISSIVENESS: readonly unknown[] = ['stem', true, false, 'mutuals', 'targets', 'pals', 'anybody'];
 

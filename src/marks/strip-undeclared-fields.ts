@@ -27,8 +27,9 @@ export type CheckedToSend =
  */
 const MAX_TRIES = 1_024;
 /**
- * The most input values at one nesting depth whose removal is tried one by one (our choice). Above this number, they
- * are tried in sets. Each run of the schema is linear in the data, so the total is quadratic.
+ * To learn whether the schema needs an input value, the schema is run again without it. Up to this many values at one
+ * nesting depth are tested one by one, and more are tested in sets (our choice). Each run is linear in the size of the
+ * data, so testing all values singly would take quadratic time.
  */
 const MAX_SINGLY = 64;
 /** The most characters of a path that an error shows. */
@@ -45,7 +46,7 @@ interface Part {
   readonly path: string;
   readonly depth: number;
   readonly given: unknown;
-  /** Returns the value that an output of the schema has at the position of this input value. */
+  /** Follows this input value's keys and indexes in an output of the schema, and returns the value that is there. */
   readonly at: (output: unknown) => unknown;
   /** The value that the schema's output has at the position of this input value. */
   readonly made: unknown;
@@ -109,8 +110,9 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
-    // Run the schema again on the unchanged input, to reveal nondeterministic output. This comes after the run on the
-    // altered input, so that a timestamp that had changed by that run has changed in this one too.
+    // Run the schema again on the unchanged input, to reveal nondeterministic output. This must come after the run on
+    // the altered input: if the schema adds a timestamp and the clock has ticked, both reruns then differ from the
+    // first output, so the difference is not blamed on the altered input.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
@@ -128,7 +130,7 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   /**
    * Leaves out the sets of input values that the schema does not need, and finds them by bisection. A value that only
    * has to be present is sent as `null`.
-   * @returns a value that could not be decided, if any
+   * @returns a value for which the trials did not show whether the schema needs it, if there is one
    */
   const leaveOut = (sets: readonly (readonly Part[])[]): Part | undefined => {
     if (sets.length === 0 || (tries += 1) > MAX_TRIES) return sets[0]?.[0];
@@ -163,8 +165,9 @@ function isReplaced({ isRead, made }: Part): boolean {
 }
 
 /**
- * Groups input values into sets. Each set is removed as a whole, to test whether the schema needs it. A set is a single
- * value if `isSingly`, or else the same field of all items of an array.
+ * Groups input values into sets. The caller tests whether the schema needs a set by running the schema without all its
+ * values. With `isSingly`, each value is a set of its own. Otherwise a set holds the same field of all items of an
+ * array, such as every `rows[i].name`.
  */
 function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
   const sets = new Map<unknown, Part[]>();
@@ -181,8 +184,9 @@ function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] 
  */
 function unreadParts(schema: Schema, root: Part): readonly Part[] {
   const traced = validate(schema, traceOf(root));
-  // The schema's output may contain objects of the input copy, whose getters record reads. Comparing the outputs reads
-  // the fields of those objects, and so marks them as read.
+  // The schema has just run on a copy of the input whose getters record each read. It may have passed objects of that
+  // copy into its output without reading them. Comparing this output with the original one reads their fields, so they
+  // count as read and are not stripped.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
     // An output with opaque parts, such as functions, may hold on to an input object without having read any of its
@@ -225,8 +229,8 @@ function membersOf(part: Part): readonly Part[] {
 }
 
 /**
- * Builds the data to send, without copying unchanged values. An omitted item before the end of an array becomes `null`,
- * so that indexes are preserved.
+ * Builds the data to send, without copying unchanged values. An array item that the schema does not need becomes `null`
+ * if later items are sent, so that those keep their indexes.
  */
 function toSend({ given, sent, members }: Part): unknown {
   if (sent !== given || members === undefined) return sent;
