@@ -29,7 +29,7 @@ export interface Greeted {
   /** Six digits. If both screens show the same, there is no man in the middle. */
   readonly code: string;
   /**
-   * Adds them as a pal. Resolves once they have added you, too.
+   * Adds the person with whom you compared the code as a pal. Resolves once they have added you, too.
    * @throws HearsayError `HEARSAY_TIMEOUT` if they have not added you when the search ends. A pal that this call added
    *   is then removed again.
    */
@@ -53,7 +53,10 @@ export interface NearbyPort {
   topics(): readonly { readonly topic: string; readonly isAlone: boolean }[];
   /** Dials a member of a topic, and joins the overlay through it. */
   visit(topic: string, address: string): void;
-  /** Opens a LAN listener that accepts only connections with an admitted access key. */
+  /**
+   * Opens a LAN listener that accepts a connection only if its URL ends in `/near/<access key>`, and `admits` approves
+   * that key.
+   */
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening>;
   meet(peer: PeerId, address: string): void;
   /**

@@ -85,8 +85,8 @@ export class Pairing {
     if (this.#tries >= MAX_TRIES) return [{ type: 'Refuse', reason: 'too-many-tries' }];
     this.#tries += 1;
     const before = this.#attempts.get(peer);
-    // If this node has already revealed a nonce to the peer, the peer's old commitment is discarded: it must commit
-    // anew.
+    // If this node has already revealed a nonce to the peer, the peer's commitment from that pairing attempt is
+    // discarded, and the peer must send a new one.
     const attempt: PairingAttempt = {
       nonce,
       isNonceSent: false,

@@ -16,8 +16,8 @@ import type { DiscoveredPerson } from './discovery-core.ts';
 import type { Greeted, NearbyPerson, NearbyPort } from './nearby-types.ts';
 
 /**
- * A placeholder for the access key that a LAN address must contain. A node that is searching for people admits every
- * key.
+ * The URL of a LAN listener must end in an access key, which normally proves that the dialler is a pal or a topic's
+ * member. A node that is searching for new people admits every key, so this placeholder is enough to dial it.
  */
 const ANY_KEY = '0'.repeat(32);
 const NOT_GREETED = 'They have not greeted you. Look for people again.';
@@ -32,7 +32,7 @@ export class PeopleSearch {
   readonly #pairing: Pairing;
   readonly #ended = new ReplaySubject<void>(1);
   readonly #waiting = new Map<PeerId, Waiting>();
-  /** Releases the links to greeted people when the search ends. */
+  /** Holds the links to the people whom the user chose to pair with, and releases them when the search ends. */
   readonly #links = new Subscription();
   #app: Awaited<ReturnType<NearbyPort['run']>> | undefined;
 

@@ -111,7 +111,7 @@ export class Peers {
   readonly #addresses: AddressManager;
   readonly #links: AnyLinks;
   readonly #names: TopicNames;
-  /** The circuit relay server. A page loads it only if it listens. */
+  /** The circuit relay server. In a browser, its code is loaded only if the node listens for connections. */
   #relayServer: RelayServer | undefined;
   readonly #holePuncher: HolePuncher;
   /**
@@ -352,7 +352,10 @@ export class Peers {
     return [...this.#connections.all].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
   }
 
-  /** Opens a LAN listener that accepts only connections with an admitted access key. See {@link Links.openGate}. */
+  /**
+   * Opens a LAN listener that accepts a connection only if its URL ends in `/near/<access key>`, and `admits` approves
+   * that key. See {@link Links.openGate}.
+   */
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
     return this.#links.openGate(address, admits);
   }
@@ -384,8 +387,9 @@ export class Peers {
 
   /**
    * Joins a topic through a member that LAN discovery found at this address. A failure is reported only as an event.
-   * The option `nearby` permits this dial, so neither `discover` nor the address guard applies. LAN discovery limits
-   * these dials itself, and accepts only hosts on the local link.
+   * The option `nearby` permits this dial, so neither the option `discover` nor the checks on strangers' addresses
+   * (untrusted-address-guard.ts) apply. LAN discovery limits these dials itself, and accepts only hosts on the local
+   * link.
    */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
@@ -551,7 +555,8 @@ export class Peers {
       onUp: (peer, { dialled, host, isRelayed }) => {
         if (dialled === undefined && !isRelayed) this.#directAddresses.inboundFrom(host);
         const at = dialled === undefined ? undefined : parseAddress(dialled).url;
-        // The address of a LAN listener rotates, so it is not remembered.
+        // An address from LAN discovery is not saved in the address book, because the peer replaces it every 15
+        // minutes.
         const address = at === undefined || isNearbyAddress(at) ? undefined : at;
         if (address !== undefined) this.#addresses.worked(peer, address);
         if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
@@ -560,8 +565,8 @@ export class Peers {
         this.#driver.dispatch({ type: 'Linked', peer, address, isRelayed });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
-          // The pals agent has sent its hello by now, so the watches, which must follow it, can be sent. If the link
-          // was replaced meanwhile, they are sent when the new link comes up.
+          // The pals agent has sent its hello by now, so this node's watches on the peer's agents, which must follow
+          // that hello, can be sent. If the link was replaced meanwhile, they are sent when the new link comes up.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);

@@ -108,7 +108,8 @@ export class RelayServer {
   }
 
   /**
-   * Grants a reservation with the id `call`. A peer has one reservation, so a new id replaces its earlier one.
+   * Grants `peer` a relay reservation. `call` is the reservation id, which becomes part of its relay address. A peer
+   * has one reservation, so a new id replaces its earlier one.
    * @returns the reason, if the request is refused
    */
   reserve(peer: PeerId, call: string, isPal: boolean): 'forbidden' | 'full' | undefined {
@@ -274,8 +275,8 @@ export class RelayServer {
     const { callee, hostPrefix } = call;
     const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
     for (let tries = 0; tries < 2; tries += 1) {
-      // Callers do not wait for a called peer that is offline. On its return that peer dials them itself, and their
-      // waiting circuits would all arrive as duplicates.
+      // A caller is not kept waiting for a called peer that is offline. When that peer returns, it dials its callers
+      // itself, so circuits that had waited for it would only duplicate those links.
       const standby = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
       if (standby === undefined || !this.#calls.has(call)) return standby;
       call.standby = standby;

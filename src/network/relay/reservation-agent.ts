@@ -22,7 +22,10 @@ export interface ReservationRequest {
 }
 
 export interface ReservationPort {
-  /** A peer requests a reservation with the id `call`. @returns the reason, if this node refuses */
+  /**
+   * A peer asks this node for a relay reservation. `call` is the reservation id.
+   * @returns the reason, if this node refuses
+   */
   reserve(peer: PeerId, call: string): string | undefined;
   /** A relay answered this node's request. `refused`: the reason, if it refused. */
   answered(peer: PeerId, refused: string | undefined): void;

@@ -41,8 +41,8 @@ export class StandbyConnection {
   }
 
   /**
-   * Announces a caller to the callee, by a tag that stands for the caller's address range. If `onAnswer` gets `true`,
-   * the connection is ready for the circuit.
+   * Announces a caller to the callee, by sending `tag`: a keyed hash of the caller's IP address range. If `onAnswer`
+   * gets `true`, the connection is ready for the circuit.
    */
   ring(tag: Uint8Array, onAnswer: (isReady: boolean) => void): void {
     this.#onAnswer = onAnswer;

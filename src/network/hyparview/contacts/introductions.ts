@@ -24,8 +24,8 @@ interface Seeker {
   /** Pals are introduced only to pals, so that strangers do not learn this node's pals. */
   readonly isPal: boolean;
   /**
-   * This peer's progress through the others that asked for introductions: those whose request has a `number` up to this
-   * one have been introduced to it, or skipped.
+   * A cursor over the requests for introductions, which are numbered in order of arrival. The senders of all requests
+   * up to this number have already been introduced to this peer, or skipped.
    */
   toldTo: number;
 }

@@ -157,7 +157,8 @@ export class NeighborSearch {
   setRepair(): void {
     if (this.#repairSet) return;
     this.#repairSet = true;
-    // With three neighbours a small topic is connected, unless they forward nothing. So the search goes on, but slowly.
+    // In a small topic, three neighbours are enough to keep this node connected. But they might forward no rumors, so
+    // the search for more does not stop: it slows to the longest interval.
     const delayMs = this.#hasEnoughNeighbors ? this.#config.repairMaxMs : this.#repairDelayMs;
     this.#setTimer('repair', jittered(delayMs, REPAIR_JITTER_PERCENT, this.#random));
     this.#repairDelayMs = backoff(this.#repairDelayMs, 1, this.#config.repairMaxMs);

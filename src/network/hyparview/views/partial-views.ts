@@ -71,8 +71,10 @@ export class PartialViews {
 
   /**
    * Makes a peer our neighbour. Returns the neighbour that it displaced.
-   * @param isProbed after a `probe`, the youngest neighbour is displaced, and not a random one
-   * @param offer the peer displaced at the other end, to introduce to the one displaced here
+   * @param isProbed whether the link comes from a probe, which heals partitions. A full active view then drops its
+   *   youngest neighbour, and not a random one
+   * @param offer the peer that the new neighbour dropped to make room for this node. It is suggested to the neighbour
+   *   that this node drops, so that the two can link
    */
   link(
     contact: OverlayContact,
@@ -119,7 +121,7 @@ export class PartialViews {
     this.demote(link);
   }
 
-  /** Drops a useless neighbour, and refuses it for `dismissedMs`. */
+  /** Drops a neighbour that sent mostly useless rumors, and refuses it as a neighbour for `dismissedMs`. */
   dismiss(link: NeighborLink): void {
     const { peer } = link.contact;
     this.disconnect(link, 'dismissed', null);

@@ -29,7 +29,8 @@ export type LearnResult =
 export interface AddressBookOptions {
   readonly self: PeerId;
   /**
-   * The most peers that are not pals (`limits.maxAddressRecords`). Pals are bounded separately, by `limits.maxPals`.
+   * The most entries in the address book for peers that are not pals (`limits.maxAddressRecords`). Pals are bounded
+   * separately, by `limits.maxPals`.
    */
   readonly maxRecords: number;
   /** The most known members of one topic (`limits.maxTopicRecords`). */

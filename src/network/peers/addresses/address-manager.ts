@@ -97,8 +97,9 @@ export class AddressManager {
   }
 
   /**
-   * Sets this node's addresses and signs a new record. Leaves out addresses that cannot be dialled, and the last ones
-   * if there are too many. Relay addresses have priority, because they work from everywhere.
+   * Sets this node's addresses and signs a new record. Leaves out addresses that cannot be dialled, and those at the
+   * end of the list if the record cannot hold them all. Relay addresses have priority, because they work from
+   * everywhere.
    */
   announce(addresses: readonly string[]): void {
     const dialable = [...new Set(addresses)].filter((address) => isDialable(parseAddress(address)));
@@ -150,12 +151,13 @@ export class AddressManager {
     const read = this.#book.read(record, clock.now());
     if (!read.ok) return read;
     const { id, dialable, addresses } = read.record;
-    // A contact is useful only if this node may dial one of its addresses. Pals are exempt, and so is this node's own
-    // record, which the HyParView core filters out itself.
+    // Accept a stranger's record only if this node may dial one of its addresses. That check is skipped for pals, and
+    // for this node's own record, which the HyParView core filters out itself.
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
     const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };
-    // All topics share one contact object for each record.
+    // Reuse the contact (peer id and record bytes) made for this address record before, so that all topics share one
+    // copy.
     const contact = this.#contacts.get(read.record) ?? { peer: id, record: record.slice() };
     this.#contacts.set(read.record, contact);
     return { ok: true, contact };

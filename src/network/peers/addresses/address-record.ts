@@ -25,8 +25,8 @@ export const MAX_RECORD_ADDRESSES = 8;
 /** The furthest in the future that a record may expire (our choice). */
 export const MAX_RECORD_LIFE_MS: number = 72 * 60 * 60 * 1000;
 /**
- * The lifetime of this node's records (our choice: a day below the maximum, because links tolerate a clock that is a
- * day behind).
+ * The lifetime of this node's address records (our choice: a day below `MAX_RECORD_LIFE_MS`, the longest that peers
+ * accept, because this node may link to a peer whose clock is a day behind).
  */
 export const RECORD_LIFE_MS: number = 48 * 60 * 60 * 1000;
 
@@ -57,7 +57,10 @@ const form = tupleOf(
   z.boolean(),
   z.array(z.string()).check(z.maxLength(MAX_RECORD_ADDRESSES)),
 );
-/** The payload items that this release reads. Future versions may append more. */
+/**
+ * The number of items of an address record's signed array that this release reads: `[seq, expiresMs, dialable,
+ * addresses]`. Future versions may append more.
+ */
 const KNOWN_ITEMS = 4;
 
 /**

@@ -57,7 +57,7 @@ export class DirectAddresses {
    */
   async listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
-    // A page skips the default listener, because it cannot listen for WebSockets.
+    // In a browser, skip the listener that a node opens by default, because browsers cannot listen for WebSockets.
     if ((isCodeLocal && listensByDefault) || listen.length > 0) await this.#listen(links, store);
     this.#direct = this.#directNow();
   }

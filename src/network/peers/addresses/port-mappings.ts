@@ -61,7 +61,10 @@ export class PortMappings {
   }
 }
 
-/** A listening address with the mapping's external host and port. Any fingerprint in its path stays. */
+/**
+ * Replaces the host and port of a listening address with the external ones of a port mapping. The path stays, such as
+ * the certificate fingerprint of an `rtc://` address.
+ */
 function addressAt(listening: string, { host, port }: { readonly host: string; readonly port: number }): string {
   return parseAddress(listening).url.replace(/^([^:]+:\/\/)[^/]+/, `$1${host}:${port}`);
 }

@@ -58,7 +58,10 @@ interface LinkState {
   /** The address at which this node dialled the peer. Undefined for inbound links and short-lived LAN addresses. */
   readonly address: string | undefined;
   readonly isRelayed: boolean;
-  /** Lost reservations on a direct link, or failed hole-punching attempts on a relayed one. */
+  /**
+   * On a direct link, the number of relay reservations that this node has lost at the peer. On a relayed link, the
+   * number of failed hole-punching attempts.
+   */
   failures: number;
 }
 
@@ -127,7 +130,7 @@ export type ConnectionInput =
 export type ConnectionEffect =
   /** Dial `target`, which is a peer id or an address: try all addresses that it resolves to, until one answers. */
   | { readonly type: 'Search'; readonly target: string }
-  /** There is a link to the node at a needed address. */
+  /** This node was asked to keep a link to `address`, such as a bootstrap address, and now has one to `peer` there. */
   | { readonly type: 'Found'; readonly address: string; readonly peer: PeerId }
   /** Close an unused link, if this node dialled it. The other side closes the links that it dialled. */
   | { readonly type: 'End'; readonly peer: PeerId }

@@ -3,8 +3,8 @@
  * relays, and when to hole-punch. Overlays and explicit calls such as `Peers.connect` also dial, by themselves.
  *
  *   - Pals and other needed peers are dialled until there is a link, and again when it is lost, with exponential
- *     back-off that resets once a link holds for 5 s. If a link breaks sooner, without a goaway, the redial comes no
- *     later than it would have after a link of 5 s.
+ *     back-off that resets once a link holds for 5 s. If a link breaks sooner, and neither side closed it, the redial
+ *     comes no later than it would have after a link of 5 s.
  *   - The more pals are missing, the less often each is dialled. Strangers are counted separately, so that they do not
  *     slow the dials of pals.
  *   - Mutual pals are asked for the address of a missing pal, or of a peer that an app needs. Both sides ask when they
@@ -55,7 +55,10 @@ const MAX_RESERVATIONS = 2;
  * The back-off after a relay reservation was lost or failed to open. A relay that refused is asked again after `max`.
  */
 const RESERVATION_RETRY_MS = { first: 1_000, max: 30 * 60_000 };
-/** After this many lost reservations at one relay, an invite no longer waits for a relay address. */
+/**
+ * Creating an invite link waits for a relay address to put into it, but no longer for a relay at which this many
+ * reservations were lost.
+ */
 const MAX_AWAITED_LOSSES = 3;
 const MAX_HOLE_PUNCH_DELAY_MS = 24 * 60 * 60_000;
 
@@ -330,10 +333,10 @@ export class ConnectionManager {
     known.link = known.next = undefined;
     this.#linked.delete(known);
     if (known.reservation?.address === undefined) this.#dropReservation(known);
-    // A link that lasted `STABLE_MS` resets the redial back-off. So does a link that failed earlier, so that a flaky
-    // connection is redialled within seconds. The delay then counts from when the link would have lasted `STABLE_MS`,
-    // so a peer gains nothing by faking a failure. A link that the peer closes early on purpose does not reset the
-    // back-off.
+    // A link that lasted `STABLE_MS` resets the redial back-off. So does a shorter link that broke without either side
+    // closing it, so that a flaky connection is redialled within seconds. The delay then counts from when the link
+    // would have lasted `STABLE_MS`, so a peer gains nothing by faking a failure. A link that the peer closes early on
+    // purpose does not reset the back-off.
     const mayRestart = restartMs === this.#nowMs || isBroken;
     for (const entry of this.#dialled()) {
       if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;

@@ -12,7 +12,7 @@ import type { Listening } from '../../../transport/transport.ts';
 import type { ConnectionEffect, ConnectionInput } from '../connections/connection-manager-types.ts';
 import type { ConnectionManager } from '../connections/connection-manager.ts';
 
-/** How long an invite waits for this node's first relay address. */
+/** How long the creation of an invite link waits for this node's first relay address, to put it into the link. */
 const RESERVATION_WAIT_MS = 10_000;
 
 export interface ConnectionDriverPort {
@@ -24,7 +24,10 @@ export interface ConnectionDriverPort {
   found(peer: PeerId, address: string): void;
   /** Asks the peer `at` for the address record of `sought`. */
   find(at: PeerId, sought: PeerId): void;
-  /** Requests a relay reservation with the id `call`. Pass the answer to {@link ConnectionDriver.answered}. */
+  /**
+   * Asks `peer` for a relay reservation. `call` is the reservation id. Pass the answer to
+   * {@link ConnectionDriver.answered}.
+   */
   requestReservation(peer: PeerId, call: string): void;
   relayAddressesChanged(): void;
   /** Makes one hole-punching attempt. Resolves when it is over, whether it succeeded or not. */

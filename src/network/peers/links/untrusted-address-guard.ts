@@ -50,8 +50,8 @@ export class UntrustedAddressGuard {
   readonly #options: DialGuardOptions;
   readonly #networks = new Set<PrivateNetwork>();
   /**
-   * Hosts that the user named or at which a pal was reached, least recent first. Dials to them are rate-limited per
-   * port.
+   * Hosts that the user named or at which a pal was reached, least recent first. Many peers may run on such a host, so
+   * the rate limit on dials counts each of its ports separately.
    */
   readonly #hosts = new Set<string>();
   /**
@@ -160,7 +160,8 @@ export class UntrustedAddressGuard {
  */
 function isHarmless(address: string, host: string): boolean {
   const { url, scheme } = parseAddress(address);
-  // The path of these schemes is never sent: it is the expected fingerprint, or a multiaddr.
+  // The path of an `rtc://` or `libp2p://` address is never sent to the host, so it cannot forge a request. It holds
+  // the fingerprint of the listener's certificate, or a multiaddr.
   if (scheme === 'rtc' || scheme === 'libp2p') return true;
   const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
   return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;

@@ -76,7 +76,10 @@ const TOPICS_PER_BUDGET = 100;
 /** A peer that exceeds the rate limit on overlay messages by this factor is disconnected (our choice). */
 const DISCONNECT_FACTOR = 10;
 
-/** The name under which agents watch the overlays. */
+/**
+ * The name of the built-in source of facts that a local agent watches to join its topic's overlay, and to learn when
+ * neighbours come and go.
+ */
 export const OVERLAY = 'overlay';
 const EFFECT = 'overlay-effect';
 
@@ -123,7 +126,10 @@ export class Overlays implements LocalSource {
     this.#TopicOverlay ??= (await loadOverlay()).TopicOverlay;
   }
 
-  /** Starts {@link load} in parallel with other downloads. The caller that needs the code reports a failure. */
+  /**
+   * Starts loading the HyParView code early, so that a browser downloads it in parallel with the code for groups. A
+   * failure is ignored here, and reported by the caller that later awaits {@link load}.
+   */
   preload(): void {
     this.load().catch(() => undefined);
   }

@@ -116,8 +116,8 @@ export class Rendezvous {
 
   readonly #seek = (): void => {
     if (!this.#port.isSeeking()) return;
-    // Forget which peers were asked for introductions only now, just before asking again, because their answers to the
-    // previous request are accepted only while they are in `#asked`.
+    // Introductions are accepted only from the peers in `#asked`. So that set is cleared here, just before asking them
+    // again, and not when the new request is scheduled: answers to the previous one may arrive in between.
     if (this.#isAnew) this.#asked.clear();
     this.#isAnew = false;
     for (const host of this.#port.hosts()) {

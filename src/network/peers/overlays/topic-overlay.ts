@@ -79,9 +79,9 @@ export class TopicOverlay {
   /** The Join or Neighbor request to send once each pending dial succeeds. All dials are to peers in `#used`. */
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
-   * The latest peers that declined a Join or Neighbor request because they do not know the topic. This node treats them
-   * the same whether it has neighbours or not. If it asked them only while alone, one of them could introduce a peer,
-   * see the requests stop, and so learn that this peer is a member.
+   * The latest peers that declined a Join or Neighbor request because they do not know the topic. For privacy, whether
+   * this node asks them again must not depend on whether it has neighbours. Otherwise one of them could introduce some
+   * peer X, see this node's requests stop, and so learn that X is a member of the topic.
    */
   readonly #outside = new Set<PeerId>();
   /**
@@ -280,8 +280,8 @@ export class TopicOverlay {
   }
 
   /**
-   * Sends a newcomer known members that are not neighbours. HyParView's views hold no offline member, so a newcomer
-   * that knew only this node would never find them once this node is gone.
+   * Sends a new neighbour the contacts of known members that are not this node's neighbours. HyParView's views hold no
+   * offline members, so a newcomer that knew only this node could never find those members once this node is gone.
    */
   #nameAbsent(newcomer: PeerId): void {
     const { self, random } = this.#port;

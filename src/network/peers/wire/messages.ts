@@ -11,8 +11,8 @@ import { MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
 /**
- * A message between two nodes. The requester chooses `sub` and `number`: from 0 to 2^32 - 1, and unique among its open
- * requests.
+ * A message between two nodes. The field `sub` identifies a subscription, and `number` a poke or a flush barrier. The
+ * requester chooses both: from 0 to 2^32 - 1, and unique among its open requests.
  */
 export type NodeMessage =
   /**
@@ -54,7 +54,10 @@ export type NodeMessage =
 export type Decoded =
   { readonly ok: true; readonly message: NodeMessage } | { readonly ok: false; readonly reason: string };
 
-/** The reason for a message of an unknown type. It is no protocol violation: newer versions have more types. */
+/**
+ * The reason that decoding gives when it fails because the message has an unknown type. Such a message is no protocol
+ * violation: newer versions have more types.
+ */
 export const UNKNOWN_TYPE = 'unknown-type';
 
 /**

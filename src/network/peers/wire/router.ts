@@ -31,7 +31,8 @@ export interface MessageRouterPort {
   misbehaved(peer: PeerId, reason: string): void;
   /**
    * A peer watches a local agent.
-   * @param topic resolves the topic, or gives `undefined` if it is not open here. It may open while the watch is queued
+   * @param topic returns the topic that the peer named, or `undefined` if it is not open here. It is a function because
+   *   the topic may open while the watch is queued
    */
   watched(topic: () => string | undefined, subscriber: Subscriber, answer: (refused?: string) => void): void;
   poked(
@@ -199,7 +200,10 @@ export class MessageRouter {
     for (const subscriber of [...(this.#sessions.get(peer)?.subscribers.values() ?? [])]) subscriber.drained();
   }
 
-  /** Re-evaluates refused watches of a topic, from one peer or from all. Only acceptances are sent. */
+  /**
+   * Re-evaluates the watches of a topic that this node has refused, from one peer or from all. A peer is told if its
+   * watch is now accepted, and hears nothing if it is refused again.
+   */
   reconsider(topic: string, paths?: readonly string[], only?: PeerId): void {
     for (const peer of only === undefined ? [...this.#sessions.keys()] : [only]) {
       const session = this.#sessions.get(peer);
@@ -414,7 +418,10 @@ export class MessageRouter {
     this.#port.want(peer, true);
   }
 
-  /** Releases the link if no request to the peer is open, and forgets the session if it holds nothing. */
+  /**
+   * Releases the link if no request to the peer is open, and forgets the peer's `PeerSession` once there is neither a
+   * link nor a watch, poke or barrier in either direction.
+   */
   #tidy(peer: PeerId, session: PeerSession): void {
     const wanted = session.pokes.size > 0 || [...session.watches.values()].some((watch) => !watch.refused);
     if (!wanted && session.wanted) {

@@ -105,8 +105,8 @@ export class PeerSession {
   }
 
   /**
-   * Whether nothing is open in either direction. The peer's refused watches count as open, since one may arrive before
-   * the link is marked as up, and must not be forgotten.
+   * Whether no watch, poke or barrier is open in either direction. Watches of the peer that this node refused count as
+   * open: such a watch may arrive before the link is marked as up, and must be remembered in case it is accepted later.
    */
   get isIdle(): boolean {
     const isAsking = this.watches.size + this.pokes.size + this.barriers.size > 0;
