@@ -1,4 +1,6 @@
-/** `app.call`: one function for each shared method of a wrapped object. */
+/**
+ * `app.call`: for an object under `withGossip`, one function for each method whose calls are replicated to other nodes.
+ */
 import type { WrappedObject } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
 
@@ -14,8 +16,8 @@ export function callsOf(
   const callOf =
     (method: string): Call =>
     (data) => {
-      // Throw instead of returning a rejected promise, so that the shared method which made this call fails even if it
-      // ignores the promise.
+      // A replicated method must not use `app.call` itself. Throw instead of returning a rejected promise, so that the
+      // offending method fails even if it ignores the promise.
       if (wrapped.isInside())
         throw new HearsayError('HEARSAY_NOT_SUPPORTED', {
           field: method,

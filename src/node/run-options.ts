@@ -26,8 +26,8 @@ export interface InGroup {
 }
 
 /**
- * Validates the arguments of `node.run`. An option may restrict the app's audience, so an unknown one is refused, even
- * if its value is `undefined`.
+ * Validates the arguments of `node.run`. An unknown option is refused, even if its value is `undefined`: it may be
+ * meant to restrict who gets the app's messages, as `in` does, so ignoring it could leak them.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function checkRun(agent: unknown, options: unknown = {}): void {

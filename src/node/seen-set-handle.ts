@@ -39,7 +39,10 @@ export function seenHandle(store: Store, agent: string): SeenHandle {
   };
 }
 
-/** Works as `bufferCount(BATCH_SIZE)`, which costs each page 0.3 KB with gzip. */
+/**
+ * Groups entries into batches, like RxJS's `bufferCount(BATCH_SIZE)`. Importing that operator would add 0.3 KB,
+ * gzipped, to every browser bundle.
+ */
 function inBatches(entries$: Observable<SeenEntry>): Observable<SeenEntry[]> {
   const batch: SeenEntry[] = [];
   const filled$ = entries$.pipe(filter((entry) => batch.push(entry) === BATCH_SIZE));

@@ -47,12 +47,16 @@ export interface ChatGroup {
   /**
    * Emits the names of the members who have not confirmed the user's latest message, among those who are online now or
    * were online after it was sent. Only presence since the subscription began is considered. The stream exists only if
-   * the node runs in the chat command's own process, and so ends with it. The list is empty in groups without receipts.
+   * the node runs in the chat command's own process, where the node stops when the chat does. The list is empty in
+   * groups without receipts.
    */
   readonly lacking$?: Observable<readonly string[]>;
 }
 
-/** The options of `group.invite`, without defaults: a running node of an earlier release refuses new ones. */
+/**
+ * The options that the chat passes to `group.invite`. An option with its default value is left out, because the running
+ * node may be of an earlier release, which refuses options that it does not know.
+ */
 export interface ChatInvite {
   readonly people?: number | undefined;
   readonly befriend?: false | undefined;

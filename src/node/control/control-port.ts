@@ -9,8 +9,8 @@ import type { RemotePort } from './remote-config.ts';
 /** The name of the agent that knows the address of the node's web page. */
 export const PAGE = 'page';
 /**
- * The name of the agent that holds the settings of the command `hearsay up` that can change while it runs: `period`,
- * `update` and `connect`.
+ * The name of the agent that holds the settings of the command `hearsay up` that `hearsay config set` can change while
+ * it runs: `period`, `update` and `connect`, named after its flags.
  */
 export const UP = 'hearsay/up';
 
@@ -19,8 +19,9 @@ export interface PageAddress {
   /** The page's URL, including the secret that grants access to the page. */
   readonly url: string;
   /**
-   * A fresh single-use address to open a browser with, since other users of the computer can see a command line. It
-   * omits the page's secret, and works until it is used or a newer one is made.
+   * A fresh single-use URL of the web page, for the command line that launches a browser. Other users of the computer
+   * can see command lines, so it omits the secret that grants lasting access to the page. It works until it is used or
+   * a newer one is made.
    */
   readonly urlOnce: string;
 }

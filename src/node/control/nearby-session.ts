@@ -9,7 +9,7 @@ import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts
 
 export class NearbySession {
   readonly #node: HearsayNode;
-  /** The people greeted during this search, by peer id. */
+  /** The people with whom the user has begun to pair (`greet`) during this search of the local network, by peer id. */
   readonly #greeted = new Map<string, Greeted>();
   /** The subscription that sustains the search between two requests. */
   #search: Subscription | undefined;

@@ -37,7 +37,10 @@ export type ControlRequest =
    * that person has greeted this node, too.
    */
   | { readonly do: 'greet'; readonly person: string }
-  /** Befriends a peer after `greet`. Returns once the peer has accepted this node, too. */
+  /**
+   * Befriends a peer in the local network, once the user has compared the pairing code from the request `greet`.
+   * Returns once the peer has accepted this node, too.
+   */
   | { readonly do: 'accept'; readonly peer: string }
   /** Creates an invite to become pals, and returns its link. */
   | { readonly do: 'invite'; readonly ttlMs: number; readonly people?: number | undefined }

@@ -16,7 +16,8 @@ import type { RequestHandler } from './request-handler.ts';
 
 /**
  * Loads the request handler on demand, since most nodes never get a request. It is at module level because `lazily`
- * retains its callback, which must not keep a node from being garbage-collected.
+ * retains its callback: a closure made inside a function could hold on to a node, and keep it from being
+ * garbage-collected.
  */
 const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
 

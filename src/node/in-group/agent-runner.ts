@@ -243,7 +243,7 @@ export class GroupAgentRunner implements GroupRun {
     return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
   }
 
-  /** The id under which these data are deduplicated in this device's seen-set. */
+  /** The id of a message's mark and data in this device's seen-set, by which equal data count as one message. */
   #seenId(mark: string, data: unknown, by: PeerId, { saved }: Bowl): RumorId {
     const author = this.#ruleOf(mark)!.signed === true ? by : null;
     const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);
@@ -254,8 +254,8 @@ export class GroupAgentRunner implements GroupRun {
 /**
  * Builds a lookup from a handled message's identifier (person, session and number) to the message in the group's log.
  * The author's device may have been linked to another person since the message was handled. The message is then revoked
- * under its previous identifier, and delivered under the new one. If messages of several devices fit an identifier, the
- * lookup finds none.
+ * under its previous identifier, and delivered under the new one. So if the person matches no message, the lookup goes
+ * by session and number alone, and finds nothing if messages of several devices have those.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();

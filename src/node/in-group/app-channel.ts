@@ -16,7 +16,7 @@ import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './app-message-c
 import type { AppMessage } from './app-message-codec.ts';
 import { ownerOf } from './device-owners.ts';
 
-/** A message with its proven author. */
+/** An app's message as read from the group's log, with the device that signed it and that device's person. */
 export interface LoggedMessage extends AppMessage {
   readonly device: PeerId;
   /** The person to whom `device` belongs. */
@@ -52,7 +52,10 @@ export interface GroupRun extends WrappedRun {
   stop(): void;
 }
 
-/** Lets the handler of the current poke return a promise that resolves once its message is on disk. */
+/**
+ * An output parameter of a poke. If the poke's handler publishes a message, it sets `stored` to a promise that resolves
+ * once the message is on disk, and the caller of the poke awaits that promise.
+ */
 export interface Receipt {
   stored?: Promise<void>;
 }
@@ -132,7 +135,10 @@ export class AppChannel {
     return pendingCopiesIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
   }
 
-  /** The newest messages that removals have revoked, and the void ones. */
+  /**
+   * This app's messages that no longer count: the newest of those revoked by their author's removal from the group, and
+   * the void ones, which a member wrote in the reader role.
+   */
   revoked(): readonly LoggedMessage[] {
     const { apps } = this.#shell;
     const { voids } = this;

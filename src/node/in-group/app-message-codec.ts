@@ -1,8 +1,8 @@
 /**
- * Encodes an app's message as an entry of its group's log (docs/protocol/apps.md). The entry's data are
- * `[mark, count, data]`. So that release 9ff840f does not show it as a chat message, the entry is formally an edit of
- * the message `~<session>/<number>/<app>`, which never exists. That release stores and forwards such an edit, and shows
- * nothing.
+ * Encodes an app's message as an entry of its group's log (docs/protocol/apps.md). The entry's data are `[mark, count,
+ * data]`, where `count` is the Lamport timestamp of a replicated object's call, or else 0. So that release 9ff840f does
+ * not show it as a chat message, the entry is formally an edit of the message `~<session>/<number>/<app>`, which never
+ * exists. That release stores and forwards such an edit, and shows nothing.
  */
 import { HearsayError } from '../../base/errors.ts';
 import { APP_ENTRY } from '../../groups/messages/app-entry-log.ts';
@@ -34,7 +34,10 @@ export interface AppMessage {
 
 /** The largest overhead of an entry, in bytes: author, signature, hash of the previous entry, numbers, mark and id. */
 export const ENTRY_OVERHEAD_BYTES = 384;
-/** The nesting depth that an entry adds around the data: its body, and the array with the mark. */
+/**
+ * The levels of CBOR nesting that a log entry adds around an app's data: the entry's body, and the array `[mark, count,
+ * data]`.
+ */
 const ENTRY_DEPTH = 2;
 const ID = /^~([0-9a-f]{12})\/([1-9]\d{0,14})\/(.+)$/s;
 
@@ -77,7 +80,7 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   if (schema === undefined)
     throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
   const checked = checkToSend(schema, data);
-  // Encode `undefined` as no bytes, because a shared method may take no argument.
+  // Encode `undefined` as no bytes, because the data may be the argument of a replicated method, which may take none.
   if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
   if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
   const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;

@@ -1,8 +1,9 @@
 /**
  * Maps each device of a group to the person whose messages it writes. By the membership rules, a new device belongs to
  * a person once that person has admitted it and the device has signed its agreement. Its messages can arrive before the
- * agreement, and an app would then get them twice, once under each author. So here the person's grant is enough. That
- * gives the person no new power, because a device with only such grants agrees automatically. Sans-I/O.
+ * agreement, and an app would then get them twice, once under each author. So here the person's claim is enough,
+ * without the agreement. That gives the person no new power, because a device that was admitted only by such claims
+ * agrees automatically. Sans-I/O.
  */
 import { claimantOf, isUnanswered } from '../../groups/membership/grants.ts';
 import type { Grant } from '../../groups/membership/grants.ts';

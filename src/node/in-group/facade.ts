@@ -1,6 +1,7 @@
 /**
- * The public facade of an app in a group. It has the members of any wrapped app, and its writes also wait for the
- * group.
+ * The public facade of an app in a group. It has the same properties and methods as any app under `withGossip`. But its
+ * pokes first wait until this device is admitted to the group, and resolve only once the group has the messages that
+ * they published.
  */
 import type { Observable } from 'rxjs';
 import type { AgentEvent, WrappedObject } from '../../base/agent.ts';

@@ -132,8 +132,8 @@ export class GroupHost {
           : unloggedRun(target, code, channel, bowl);
     this.run = run;
     this.#hasOtherPeople();
-    // An agent catches up with the group's log in a separate, queued event. A logged object needs none, because it
-    // replays that log in its first event.
+    // An agent catches up with the group's log in a separate, queued event. A logged object needs no such event,
+    // because it replays that log in its first event.
     if (run instanceof GroupAgentRunner) void this.#queue(run.reset());
     return run;
   }

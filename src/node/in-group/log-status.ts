@@ -8,7 +8,10 @@ const NEARLY_FULL_SHARE = 0.8;
 
 export class LogStatus implements InGroup {
   readonly #group: GroupHandle;
-  /** The names of the warnings at the last call of {@link changes}. */
+  /**
+   * The warnings (`incomplete`, `nearly-full`) that applied at the last call of {@link changes}, so that each is
+   * reported only when it begins to apply.
+   */
   #reported: readonly string[];
 
   constructor(group: GroupHandle) {
@@ -25,7 +28,10 @@ export class LogStatus implements InGroup {
     return { usedBytes: log.bytes, maxBytes };
   }
 
-  /** The warnings that apply now. */
+  /**
+   * The warnings that apply now: `incomplete` if this device is missing app messages, and `nearly-full` if the group's
+   * apps have used most of their quota.
+   */
   get warnings(): readonly AgentEvent[] {
     const { storage } = this;
     const warnings: AgentEvent[] = [];
@@ -39,7 +45,8 @@ export class LogStatus implements InGroup {
   }
 
   /**
-   * Returns the warnings that are new since the last call, and `complete` once the missing app messages have arrived.
+   * Returns the events to emit to the app: the warnings `incomplete` and `nearly-full` if they are new since the last
+   * call, and `complete` once the missing app messages have arrived.
    */
   changes(): readonly AgentEvent[] {
     const [before, { warnings }] = [this.#reported, this];

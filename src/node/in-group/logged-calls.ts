@@ -21,8 +21,8 @@ export interface GroupCall extends OrderedCall {
 }
 
 /**
- * Describes the first entries of one device in the group's log of app messages: how many they are, the number of the
- * last, the device's person, and a fingerprint of which of them were void.
+ * Describes the first entries of one device in the group's log of app messages: their count, the sequence number of the
+ * last one, the person to whom the device belongs, and a fingerprint of which of them were void.
  */
 type Prefix = readonly [length: number, number: number, person: PeerId, voids?: string];
 
@@ -51,9 +51,10 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppChannel;
   /**
-   * The extent of the group's log when its calls were last read. A snapshot must record this extent and not the current
-   * one, since the log may grow while a replay awaits a method. `undefined` while some calls wait to be appended to the
-   * log again, because a snapshot can only refer to entries of the log.
+   * The entries that the group's log had when the object's method calls were last read from it. A snapshot must name
+   * these entries and not the current ones, since the log may grow while a replay awaits an asynchronous method.
+   * `undefined` while some calls wait to be appended to the log again, as after a merge of groups: no snapshot is saved
+   * then, because it can only refer to entries of the log.
    */
   #reading:
     { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
@@ -87,7 +88,9 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     return snapshot?.log === channel.logName && Object.entries(snapshot.prefixes).every(holds) ? snapshot : undefined;
   }
 
-  /** The calls in these entries that the object is missing, in order. */
+  /**
+   * Returns the method calls in the given log entries that the replicated object has not applied yet, in replay order.
+   */
   newIn(entries: readonly Entry[]): readonly GroupCall[] {
     const calls = new Map<string, GroupCall>();
     const prefixes = (this.#saved.get(SNAPSHOT) as SavedSnapshot | undefined)?.prefixes;
@@ -130,8 +133,8 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     const { by, count, mark: method } = message;
     const name = nameOf(message);
     const id = `${name}/${by}`;
-    // The `key` of the user's own calls omits the person id, because that id changes when a group that the user had
-    // alone is merged into a friend's.
+    // `key` identifies the method call on this device, and must never change. So for the user's own calls it omits the
+    // person id, because that id changes when a group that the user had alone is merged into a friend's.
     return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
   }
 

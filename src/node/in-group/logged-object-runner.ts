@@ -176,7 +176,8 @@ export class LoggedObjectRunner implements GroupRun {
   }
 
   /**
-   * Reports a received call, unless its argument does not fit its schema: applying such a call reports `call-failed`.
+   * Returns the effect that emits another device's method call on `app.received$`. A call whose argument does not fit
+   * its schema is not emitted there: applying it causes the event `call-failed` instead.
    */
   #received(call: GroupCall, { isFollowed }: Bowl): readonly Effect[] {
     if (isFollowed === false) return [];

@@ -112,7 +112,10 @@ async function start(
   return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });
 }
 
-/** The agent name of an app in this group. The group saves it, so that `leave()` can delete the agent's state. */
+/**
+ * Returns the name under which an app's agent runs for this group: the app's name with a random suffix, chosen at the
+ * first start. The group saves the name, so that `leave()` can delete the agent's state.
+ */
 async function agentName(port: InGroupPort, name: string, group: GroupHandle): Promise<string> {
   const saved = group.shell!.savedValue(APP_AGENTS + name) as string | undefined;
   if (saved !== undefined) return saved;

@@ -51,8 +51,8 @@ export interface Bridge extends AsyncDisposable {
   readonly dropped: number;
   readonly events$: Observable<BridgeEvent>;
   /**
-   * Closes the bridge, but does not leave the topics. Resolves once each message that was given to `gossip` before has
-   * crossed or counts as dropped. Safe to call twice.
+   * Closes the bridge, but does not leave the topics. Resolves once each message that was sent with `topic.gossip`
+   * before this call has crossed or counts as dropped. Safe to call twice.
    */
   close(): Promise<void>;
 }
@@ -89,11 +89,16 @@ export interface BridgeEnd {
    * Whether the topic on this side of the bridge has already seen these bytes, so that they need not be copied to it.
    */
   knows?(bytes: Uint8Array): boolean;
-  /** Publishes a message of the other end, unless it is known here. */
+  /**
+   * Publishes a message from the other side of the bridge in this side's topic, unless that topic has already seen it.
+   */
   publishCopy(message: TopicMessage): Promise<Published>;
 }
 
-/** One direction of a bridge. Each message first waits for `waitMs`, so that another bridge can copy it instead. */
+/**
+ * One direction of a bridge. Each message is held back for `waitMs`, so that it need not be copied twice if another
+ * bridge between the same topics copies it meanwhile.
+ */
 type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
 
 /**

@@ -18,7 +18,7 @@ export interface TopicContent {
   readonly nonce: Uint8Array | undefined;
 }
 
-/** A message with its local routing state. */
+/** A topic's message as this node handles it: its content, its remaining hops, and whether this node sent it. */
 export interface TopicMessage extends TopicContent {
   /** How many more times the message may be forwarded, 0 to 15. */
   readonly hops: number;

@@ -149,7 +149,10 @@ export class SharedTopic {
     if (this.neighbors.includes(peer)) this.#reasons.set(peer, reason);
   }
 
-  /** Keeps the topic open until `holder` is released. */
+  /**
+   * Keeps the topic open until `holder`, such as a handle from `node.join`, is passed to {@link release} or
+   * {@link leave}.
+   */
   hold(holder: object): void {
     this.#holders.add(holder);
   }
@@ -164,8 +167,9 @@ export class SharedTopic {
   }
 
   /**
-   * Ends one holder's use of the topic, and closes the topic if it was the last. Unlike {@link release}, it waits for
-   * the neighbours to acknowledge this node's messages even if the topic stays open.
+   * Ends the use of the topic by one holder, such as a handle from `node.join`, and closes the topic if no holder is
+   * left. Unlike {@link release}, it waits for the neighbours to acknowledge this node's messages even if the topic
+   * stays open.
    */
   async leave(holder: object): Promise<void> {
     this.#holders.delete(holder);

@@ -32,8 +32,10 @@ export interface PublishRequest {
 const HELD = 'held/';
 
 /**
- * Creates the agent. Its config allows the most hops, because each author limits its own messages.
- * @param isEnding whether the readers have ended. From then on, the agent saves each received message in its commit
+ * Creates a topic's agent. Its gossip config has the highest hop limit, because each author sets the limit of its own
+ * messages.
+ * @param isEnding whether the topic is closing, and its readers get nothing new. From then on, the agent saves each
+ *   received message for a later reader, instead of emitting it
  */
 export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
   let late = 0;
