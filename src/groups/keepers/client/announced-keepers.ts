@@ -51,8 +51,9 @@ export class AnnouncedKeepers {
   }
 
   /**
-   * Publishes pending addresses. Every friend of a keeper does so, since a member's entries vanish when it leaves: the
-   * others would lose the keeper, and with it the only way to hear from a friend of the keeper who was offline then.
+   * Writes the addresses that these keepers have reported to the group's shared map, so that other members can dial
+   * them. Every friend of a keeper does so, since a member's entries vanish when it leaves: the others would lose the
+   * keeper, and with it the only way to hear from a friend of the keeper who was offline then.
    * @param keepers the user's friends that are keepers for the group
    */
   announce(keepers: readonly PeerId[]): void {

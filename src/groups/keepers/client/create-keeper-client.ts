@@ -14,12 +14,15 @@ import { RetiredStores } from './retired-stores.ts';
 export interface SelectionPort {
   /** The saved cursors in the keepers' chains, as they were when the group opened. */
   readonly cursors: ReadonlyMap<string, ChainCursor | undefined>;
-  /** @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor */
+  /**
+   * Saves this device's read position in a chain at a keeper.
+   * @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor
+   */
   readonly saveCursor: (key: string, cursor: ChainCursor | null | undefined) => void;
   /** Whether the host of a store is a member of the group. */
   readonly isInside: (keeper: PeerId) => boolean;
   readonly isFriend: (keeper: PeerId) => boolean;
-  /** Called when the keeper of a departed member has nothing more to read. */
+  /** Called when this device has read all stores of a keeper that only a departed member had announced. */
   exhausted(): void;
   /** Called when a keeper has lost data that this device put there. */
   lost(keeper: PeerId): void;
@@ -28,7 +31,10 @@ export interface SelectionPort {
 export interface KeeperClient {
   readonly sync: KeeperSync;
   readonly former: FormerKeepers;
-  /** `undefined` unless the group's protocol version erases messages. */
+  /**
+   * The index of this device's uploads, which schedules their redaction at keepers. `undefined` unless the group's
+   * protocol version erases messages.
+   */
   readonly uploads: Uploads | undefined;
 }
 

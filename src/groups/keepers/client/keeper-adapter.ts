@@ -21,7 +21,7 @@ export class KeeperAdapter {
         if (refused !== undefined) returned(keeper);
       });
     if (request.type === 'drop') return members.drop(request.storeId);
-    // Only the on-demand keeper code makes the other requests, so it has loaded.
+    // All remaining types of request come from the lazily imported keeper client, so that module has loaded by now.
     const code = keeperCode$.value!;
     if (request.type === 'redact')
       return void code.redact(keepers, our, request.job).then((how) => redacted(request.job, how));

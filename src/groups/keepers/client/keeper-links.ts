@@ -1,6 +1,7 @@
 /**
- * A node's client connections to keepers, which all its groups share, and its mailbox at each. A friend whose release
- * has no keeper refuses the first subscription, and gets no other until it accepts that one. I/O adapter.
+ * A node's client connections to keepers, which all its groups share, and its mailbox at each. A friend may run a
+ * release without a keeper, which refuses subscriptions. So only one group subscribes at first, and the other groups
+ * wait until the friend has accepted that subscription. I/O adapter.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
@@ -88,7 +89,8 @@ export class KeeperLinks extends KeeperStoreClient {
   }
 
   palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
-    // A keeper sends its name only to friends, so one that has just added this user is asked again.
+    // A keeper sends its name only to friends. So when a keeper adds this user as a pal (`near`), the groups subscribe
+    // to it again, to get the name.
     const gate = type === 'near' ? this.#gates.get(peer) : undefined;
     if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
     if (type !== 'meet' && type !== 'part') return;

@@ -175,8 +175,8 @@ export class KeeperSelection {
    * changes of keepers that follow from it.
    */
   run(act: (keeperSync: KeeperSync) => void): void {
-    // Members may hold changes of the app's replicas for this device, so it does not count as caught up until the
-    // keeper client has loaded and asked them.
+    // The stores that members host may have changes to the app's replicas that this device lacks. So this device does
+    // not count as caught up until the keeper client has loaded and read those stores.
     if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
     act(this.#sync);
     this.isReading = this.#sync.isReading;
@@ -234,10 +234,12 @@ export class KeeperSelection {
     this.run(() => undefined);
   }
 
-  /** Notes a friend's addresses, to publish them for the other members. */
+  /**
+   * Notes the addresses that a friend's keeper has reported, to publish them to the other members in the shared map.
+   */
   introduced(keeper: PeerId, addresses: unknown): void {
-    // After an upgrade, only the core of v3 writes to the shared map. A write by this older core would reuse a sequence
-    // number of the map.
+    // After an upgrade to v3, the group's v2 core keeps running beside the v3 core, and only the v3 core may write to
+    // the shared map. A write by the v2 core would reuse a sequence number of the map.
     if (this.#port.members.isUpgraded !== true) this.#port.announced.introduced(keeper, addresses);
   }
 

@@ -103,7 +103,7 @@ export class KeeperStoreClient {
         if (!isOver && heard(mark, dataIn(payload))) end();
       },
       rumors: () => undefined,
-      // The caller repeats its request at the next link.
+      // A lost link ends the request. The caller repeats it once the keeper is connected again.
       lost: end,
       kicked: end,
     });

@@ -65,7 +65,8 @@ const MUCH_SMALLER = 4;
 /** The timeout for a keeper's answer, and for the next part of another member's delta, in ms. */
 const TIMEOUT_MS = 10_000;
 /**
- * The timeout for uploading one item to a keeper, in ms. The request is answered, or fails, after 30 s at the latest.
+ * The timeout for uploading one item to a keeper, in ms. It is only a backstop: the poke that carries the item is
+ * answered, or fails, within 30 s.
  */
 const PUT_TIMEOUT_MS = 60_000;
 /**
@@ -167,7 +168,8 @@ export class KeeperSync {
         chain.isLeaving = true;
         this.#advance(store, chain, nowMs, true);
       }
-      // A chain with a running upload stays until the rest of its delta is there.
+      // If a delta is being uploaded to the chain, keep tracking the chain until the keeper has all parts of that
+      // delta.
       if (chain?.job?.type !== 'put') store.chains.delete(name);
     }
     this.#replicas.delete(name);
@@ -349,8 +351,8 @@ export class KeeperSync {
       chain.job = undefined;
       markIncomplete(chain);
       if (refused === 'closed') store.isClosed = true;
-      // `behind` with a changed tip means that another member won the compare-and-swap. Any other refusal is a fault of
-      // the keeper, and causes a backoff.
+      // If the keeper refused the upload as `behind` and the chain's last item has changed, another member won the
+      // compare-and-swap. Any other refusal is a fault of the keeper, and causes a backoff.
       else if (refused !== 'behind' || tip === job.after) backOff(chain, nowMs);
       this.#advance(store, chain, nowMs);
       return this.#finish(store, nowMs);
@@ -476,8 +478,8 @@ export class KeeperSync {
 
   /**
    * Starts the next job of an idle chain: fetching its summary, reading items, or uploading.
-   * @param isDue whether to do so now, as at a tick. An urgent chain, and a store from before a key rotation, are
-   *   always due
+   * @param isDue whether to do so now, as at a tick. By default true for a chain that is marked `isUrgent`, and in a
+   *   store from before a key rotation
    */
   #advance(
     store: RemoteStore,
@@ -567,7 +569,8 @@ export class KeeperSync {
     if (!this.#isForOthers(store, chain)) return markDone(chain);
     const { summary, claimed, isOpen } = chain;
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
-    // After a fault this device may lack items that the chain has, so its summary must not be published.
+    // After a read with missing or altered items, this device may lack data that the chain has. So its summary must not
+    // replace the chain's until the chain was read again, or has had more than one fault.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
     // A chain that continues one from before a key rotation needs a first summary even if there is no delta to upload.
     // Without it, members would take the chain for empty.
@@ -576,8 +579,9 @@ export class KeeperSync {
     if (!hasChanges) return markDone(chain);
     if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
-    // `unclaimed` is the part of the delta that this device has never uploaded. Usually the chain's summary is that of
-    // this device's last upload. Then the whole delta is new, and no second one has to be computed.
+    // Find the part of the delta that this device has never uploaded (`unclaimed`). Usually the chain's summary is
+    // still the one from this device's last upload (`claimed`). Then the whole delta is new, which saves computing a
+    // second delta against `claimed`.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;

@@ -139,8 +139,8 @@ export interface RemoteChain {
   /** True if the chain at the keeper has everything that this device has of the replica. */
   isDone: boolean;
   /**
-   * True if this device is about to close the replica, so that the store that it hosts for members needs the last
-   * changes.
+   * True if the app is closing the replica. Its last changes must then be uploaded to the store that this device hosts
+   * for members, so that they can still fetch them.
    */
   isLeaving: boolean;
   /**
@@ -283,7 +283,10 @@ export function markDone(chain: RemoteChain, summary: unknown = chain.summary): 
   Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
 }
 
-/** Notes that the keeper lacks data that this device has, by any author, and does not get them now. */
+/**
+ * Notes that the chain at the keeper lacks data that this device has, whoever wrote them, and that they cannot be
+ * uploaded at the moment.
+ */
 export function markIncomplete(chain: RemoteChain): void {
   chain.isDone = false;
 }

@@ -14,7 +14,10 @@ export interface RetiredStoresPort {
 }
 
 const KEY = 'keeper-retired';
-/** The most stores that are remembered (our choice: more than four at each keeper that is asked). */
+/**
+ * The most unread stores from before key rotations whose keys this device saves (our choice: more than four at each
+ * keeper that is asked).
+ */
 const MAX_RETIRED = 128;
 
 export class RetiredStores {

@@ -17,7 +17,8 @@ export function erasableIn(delta: Uint8Array): readonly Entry[] {
 
 /**
  * Overwrites the salt and the content of these messages with zeros. All other bytes keep their offsets, so each part of
- * the delta can be replaced separately. Readers count such a message as a gap until they have its take-back.
+ * the delta can be replaced separately. A member that downloads the delta treats such a message as a gap until it has
+ * the message's take-back.
  */
 export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
   const list = listOf(delta);

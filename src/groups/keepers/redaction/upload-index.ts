@@ -226,7 +226,7 @@ export class Uploads {
 
   #waits(keeper: PeerId): boolean {
     const { sinceMs = 0, waitMs = 0 } = this.#schedules.get(keeper) ?? {};
-    // A clock that was set back ends the wait, too.
+    // The absolute value keeps a clock that was set far back from prolonging the pause before the next redaction.
     return Math.abs(this.#port.now() - sinceMs) < waitMs;
   }
 

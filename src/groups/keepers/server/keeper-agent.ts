@@ -148,8 +148,9 @@ class Keeper {
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
     this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
-    // The database's files may still contain items that were deleted before this start. The flag that says so is set
-    // only after the daily cleanup above, or every start would rewrite the files of all stores.
+    // The database's files may still contain items that were deleted before this start. `#hasRemains` makes the next
+    // cleanup purge them. It is set only after the cleanup at the start has run, or every start would rewrite the files
+    // of all stores.
     this.#hasRemains = saved.length > 0;
     return effects;
   }

@@ -56,7 +56,10 @@ interface Chain {
   last: number;
   tip: string;
   mark: string;
-  /** The number of the first item of the latest snapshot, and the time of its upload. */
+  /**
+   * The number of the item with which the chain's latest snapshot of the whole replica begins. `wholeMs` is the time of
+   * that snapshot's upload.
+   */
   whole: number;
   wholeMs: number;
   summaryBytes: number;
@@ -176,8 +179,8 @@ export class KeeperStores {
   }
 
   /**
-   * Appends an item or replaces the summary, if `put.after` is the chain's tip.
-   * @param isFriend whether a peer may own stores. Without it, any writer can create one
+   * Appends an item or replaces the summary, if `put.after` is the hash of the chain's last item: a compare-and-swap.
+   * @param isFriend whether a peer may own stores. If `undefined`, any writer can create a store
    * @param tip the hash of the item
    * @returns the reason for a refusal, or the effects
    */

@@ -76,7 +76,10 @@ export class Mailboxes {
   }
 }
 
-/** The item to evict: the oldest of the sender with the most, for the recipient that has most of that sender's. */
+/**
+ * Picks the item to evict. It takes the sender with the most items, then the recipient for whom that sender has posted
+ * most, and returns the oldest item from that sender to that recipient.
+ */
 function surplus(items: readonly StoredMailboxItem[]): StoredMailboxItem {
   const ofWriter = ofLargestOwner(items, ({ by }) => by);
   return ofLargestOwner(ofWriter, ({ to }) => to)[0]!;

@@ -15,7 +15,10 @@ import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 
-/** The name of the keeper agent, which every node runs by default. An app may have an agent called `keeper`. */
+/**
+ * The name of the keeper agent, which every node runs by default. The prefix avoids a clash with an app's own agent
+ * called `keeper`.
+ */
 export const KEEPER = 'hearsay/keeper';
 /**
  * The name of the agent that stores shared data for the node's own groups, such as documents that the node's app does
