@@ -8,7 +8,10 @@ import { primitives } from '../../base/crypto/index.ts';
 import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** The values that a device needs to take part in a group. They travel on an encrypted link, never in an invite. */
+/**
+ * The values that a device needs to take part in a group. They are sent over an encrypted connection, and are never
+ * part of an invite link.
+ */
 export interface GroupCredentials {
   readonly creator: PeerId;
   readonly secret: Uint8Array;

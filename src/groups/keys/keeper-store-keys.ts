@@ -16,8 +16,8 @@ const USE: Uint8Array = encoder.encode('keeper');
 
 /**
  * Derives the id and the chain keys of a store.
- * @param secret the current group key, which no removed member has, or the group's permanent anti-entropy key for a
- *   store at a member
+ * @param secret for a store at a keeper, the current group key, which no removed member has. For a store at a member,
+ *   the key that encrypts the group's anti-entropy messages, which never rotates
  */
 export function storeKeysAt(keeper: PeerId, secret: Uint8Array): KeeperStoreKeys {
   return storeWith(keyFor('shelf', secret, keeper));

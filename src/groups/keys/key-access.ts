@@ -30,17 +30,21 @@ export interface Secrets {
 export interface KeyRules {
   /** The stored removals of a grant by people with authority over it, whether they count or not. */
   removalsOf(grant: string): readonly SignedStatement<Removal>[];
-  /** Whether a removal of the grant is stored whose author lacks the role for it, as after a concurrent demotion. */
+  /**
+   * Whether the membership log has a removal of this grant that does not count because its author lacks the required
+   * role, as after a concurrent demotion.
+   */
   isOverruled?(grant: string): boolean;
   /**
-   * Whether a current epoch secret came from a device that accepts another owner than this one does. A removal that
-   * lacks authority here may be valid under that owner. If this device rotated the key to let the removed device back
-   * in, the two sides would keep undoing each other's rotations.
+   * Whether a current epoch secret came from a device that recognises a different group owner than this device does. A
+   * removal that lacks authority here may be valid under that owner. If this device rotated the key to let the removed
+   * device back in, the two sides would keep undoing each other's rotations.
    */
   hasForeignSecret?(): boolean;
   /**
-   * Whether the author of a current epoch secret may have known that this grant is gone, although no removal says so:
-   * the `secret` statement refers to a garbage collection (a `forget` statement) that has not arrived here.
+   * Whether to withhold the group key from this grant although no known removal ends it. That happens if a current
+   * `secret` statement refers to a garbage collection (a `forget` statement) that has not arrived here, and that may
+   * have dropped the grant.
    */
   isWithheld?(grant: EvaluatedGrant): boolean;
   /** Ids of grants that do not count, although their devices may have received the group's credentials and secrets. */
@@ -86,13 +90,15 @@ export class KeyAccess {
   constructor(rules: KeyRules, state: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
     const { grants } = state;
     const open = grants.filter(({ ends }) => ends.length === 0);
-    // Statements are matched by their secret's hash. Otherwise a removed device could announce the same secret again,
-    // in a statement that does not list that device as excluded.
+    // A `secret` statement is in use if it names the hash of a current epoch secret, even if the statement itself was
+    // replaced. Otherwise a removed device could announce the same secret again, in a statement that does not list that
+    // device as excluded.
     const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
-    // A removed member can still sign any number of removals, which do not count. So a removal that does not count is
-    // taken as undone only if this device, or the author of a `secret` statement, once saw it count.
+    // Find the grants whose removal once counted, and has been undone by a concurrent change. A stored removal that
+    // does not count is no evidence, since a removed member can sign any number of those. So this device, or the author
+    // of a `secret` statement, must once have seen the grant as ended.
     const doubtful = open.filter((grant) => named.has(tagOf(grant)) || witnessed.has(grant.add));
     const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
@@ -127,9 +133,10 @@ export class KeyAccess {
   }
 
   /**
-   * The `out` field of a new `secret` statement, which lists the grants that the new group key excludes. A grant cannot
-   * stay listed falsely: its device gets no key, so it rotates the key itself, and omits its own grant and that grant's
-   * ancestors from the list.
+   * The `out` field of a new `secret` statement, which lists the grants that the new group key excludes. Grants that a
+   * current `secret` statement excludes are carried over, except for the author's own grant and its ancestors. So a
+   * false exclusion does not last: the excluded device gets no key, and clears the exclusion by rotating the key
+   * itself.
    * @param by the grant of the secret's author
    */
   outFor(by: EvaluatedGrant | undefined): Uint8Array | undefined {
@@ -147,8 +154,9 @@ export class KeyAccess {
   }
 
   /**
-   * Whether a grant is valid only because a concurrent change has undone a removal. Such a removal targets either the
-   * grant itself, or one of its ancestors without sparing the admission that leads to the grant.
+   * Whether a grant is valid only because a concurrent change has undone a removal. The undone removal had ended either
+   * the grant itself or, in the tree of inviters, an ancestor. In the second case, the removal did not list as still
+   * valid (`keeps`) the `add` through which the grant descends from that ancestor.
    */
   #isUndone(grant: EvaluatedGrant): boolean {
     return (
@@ -178,8 +186,9 @@ export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
 }
 
 /**
- * The tag by which a `secret` statement excludes the device of an `add` that does not count: the last bytes of the id
- * of that `add`. The first bytes, which tag ended grants, would announce a removal, and the `add` may yet count.
+ * The short id by which a `secret` statement excludes from the group key the device of an `add` that does not count. It
+ * is the last bytes of the `add`'s id. Ended grants are listed by their first bytes, so those would tell members that
+ * the grant was removed, although the `add` may yet count.
  */
 function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);

@@ -160,7 +160,8 @@ export class MailboxKeyDistribution {
     const { our, members } = this.#port;
     const ours = members.removalProofs.filter((proof) => authorOf(proof.at(-1)!) === our);
     // In a group with roles, the boxes also carry the statements that prove the current key, since those include the
-    // handover of an owner who leaves. The goodbye comes last, since a box's last statement identifies its sender.
+    // succession by which a leaving owner names the next one. The goodbye comes last, since a box's last statement
+    // identifies its sender.
     this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
   }
 
@@ -170,8 +171,8 @@ export class MailboxKeyDistribution {
   }
 
   /**
-   * Queues the epoch secrets for the sender of a sealed box, if the box asks for them or lacks one. Call it once the
-   * box's content is merged.
+   * Queues the epoch secrets for the sender of a sealed box, if the box is a request for them, or if the secrets in it
+   * lack one of the current ones. Call it once the box's content is merged.
    */
   answer(content: readonly Uint8Array[]): void {
     const { ring, members } = this.#port;

@@ -33,7 +33,8 @@ export class RotationSchedule {
    */
   observe(secrets: string, nowMs: number): EpochStart | undefined {
     const [before, sinceMs] = this.#since;
-    // If the clock was set back, the saved time lies in the future, so the month starts again.
+    // If the clock was set back, the saved time lies in the future, so the month until the next key rotation starts
+    // again.
     if (secrets === before && nowMs >= sinceMs) return undefined;
     this.#since = [secrets, nowMs];
     return this.#since;
