@@ -37,8 +37,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
    */
   #witnessed: ReadonlySet<string> = new Set();
   /**
-   * This field and the next two are caches, computed on demand and cleared whenever the membership log is evaluated
-   * anew.
+   * `#access` (who may have the group key), `#grants` and `#profiles` are caches, computed on demand and cleared
+   * whenever the membership log is evaluated anew.
    */
   #access: KeyAccess | undefined;
   #grants: readonly Grant[] | undefined;
@@ -110,8 +110,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A goodbye shows how many grants its device knew of. If the device knew all its grants, it signed the goodbye
-    // under the last one, after any earlier removal, and so it left by itself.
+    // A device that was admitted several times may have been removed once and have left another time, and the later
+    // event decides. A goodbye was the later one if the device knew all its grants when it signed: the goodbye either
+    // ends them all, or counts all the others as ended already (`knew`).
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -215,8 +216,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The removals that prove that a device is no member: those of the device itself, and those of inviters whose
-   * admission of the device does not count.
+   * The removals that prove that a device is no member: those that ended the device's grants and, if an `add` of the
+   * device does not count, those that ended the grants of that `add`'s signer.
    */
   reasonsAgainst(device: PeerId): readonly SignedStatement[] {
     const asked = new Set([device]);
@@ -227,8 +228,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       for (const { id, by, statement } of this.statements)
         if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
           asked.add(by);
-          // The signer of this uncounted `add` may have been removed and readmitted since. So also include the removals
-          // of the grant under which it signed.
+          // The signer of this uncounted `add` may have been removed and readmitted since. So the proof also needs the
+          // removals of the grant under which it signed.
           reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
         }
     }
@@ -245,16 +246,18 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       if (one === undefined || found.has(one)) return;
       take(counted.get(one.statement.place));
       found.add(one);
-      // A device that a person claims as their own acts for that person only with its `agree` statement, so include
-      // that.
+      // A device that a person claims as their own acts for that person only with its `agree` statement, so the `agree`
+      // is a dependency of the `add`.
       take(agreements.get(one.id));
       // The receiver may hold a removal of this statement's author that does not count here, because the remover was
-      // removed in turn. Include the removals of the remover, so that the receiver disregards it, too.
+      // removed in turn. So the removals of the remover are dependencies, too: they make the receiver disregard that
+      // removal.
       for (const { statement } of overruled as readonly SignedStatement<Removal>[])
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
           // If two devices of one person remove each other, the one that was admitted first wins, provided that it has
-          // signed a statement that the other's removal would invalidate. Include one such statement.
+          // signed a statement that the other's removal would invalidate. So the receiver needs one such statement to
+          // find the same winner.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }

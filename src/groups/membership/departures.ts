@@ -77,7 +77,7 @@ export class Departures {
 
   /**
    * Catches up with the members who are online, before a removal.
-   * @param isUrgent waits for nobody to come online
+   * @param isUrgent if true, it does not wait for offline members to come online
    * @returns the names of the people who may hold messages or statements of these devices that this device lacks
    */
   async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
@@ -126,7 +126,8 @@ export class Departures {
     const isRelayed = devices.some((one) => this.#online.has(one) && !neighbours.includes(one));
     const asked = neighbours.filter((peer) => isRelayed || devices.includes(peer));
     if (asked.length === 0) return;
-    // If the group accepts no command, the caller's own command reports the reason.
+    // A failure is ignored. If the group accepts no commands, the removal or change of roles that follows fails, too,
+    // and reports the reason.
     await group.command((core) => core.poll(asked)).catch(() => undefined);
     await group.caughtUp(CATCH_UP_MS);
   }
@@ -153,7 +154,8 @@ export class Departures {
 
   /**
    * Signs this device's goodbye.
-   * @param successor becomes the owner in the same event, so that members get the handover and the goodbye together
+   * @param successor the next owner. The succession is signed in the same event, so that members get it and the goodbye
+   *   together
    * @returns whether a member has received the goodbye, or none needs it
    */
   async signGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
@@ -192,9 +194,9 @@ export class Departures {
     // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
       // The removal may have deleted this device's last messages, and members may have seen their sequence numbers. So
-      // the last number is saved, lest the device reuse one if it is readmitted. The group's creator saves it even if
-      // no message was deleted: it is a member even with an empty membership log, so it could write before members have
-      // told it its last number.
+      // the last number is saved, lest the device reuse one if it is readmitted. The group's creator saves the number
+      // even if no message was deleted. A creator counts as a member even with an empty membership log, so on its
+      // return it could write before it has learned its last number from members.
       await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
       return true;
     }
@@ -207,8 +209,8 @@ export class Departures {
 
   /**
    * Saves this device's goodbyes and last sequence number, in case it is readmitted.
-   * @param known the highest sequence number of this device that members retain, and can tell it on its return. Nothing
-   *   is saved unless this device has used a higher one
+   * @param known the highest sequence number of this device that members retain, and from which it can resume on its
+   *   return. Nothing is saved unless this device has used a higher one
    */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;

@@ -13,7 +13,7 @@ export interface OwnProfile {
   /** The person whom this device belongs to. */
   readonly person: PeerId;
   readonly name: string;
-  /** Whether a device is linked to this one by `node.me`. */
+  /** Whether a device belongs to this device's user, according to the user's device group (`node.me`). */
   readonly isOwn?: (device: PeerId) => boolean;
   readonly past?: PastMembership | undefined;
 }
@@ -67,8 +67,7 @@ export interface SuccessionProposal {
   /** The device that signed the succession. */
   readonly by: PeerId;
   /**
-   * True if a former owner has signed two conflicting handovers: this succession, and the one that this device has
-   * accepted.
+   * True if a former owner has signed two conflicting successions: this one, and the one that this device has accepted.
    */
   readonly isRival: boolean;
 }
@@ -190,8 +189,8 @@ export interface MembershipLog {
   /** Whether the statement is stored, or was received and dropped. Anti-entropy does not request it then. */
   knows(id: string): boolean;
   /**
-   * Records that a peer sent the statements with these ids, so that {@link knows} covers the dropped ones. Call it
-   * after {@link merge}.
+   * Records that a peer sent the statements with these ids, so that anti-entropy does not request again those that the
+   * merge did not store (see {@link knows}). Call it after {@link merge}.
    */
   noteReceived(ids: readonly string[]): void;
   /**

@@ -48,7 +48,7 @@ export class MembershipWriter {
   readonly #port: GroupMembersPort;
   readonly #members: MembershipLog;
   readonly #rotation: RotationSchedule;
-  /** This device's X25519 key for sealed boxes. The next field caches its public half. */
+  /** This device's secret X25519 key for sealed boxes. `#boxPublicKey` caches its public half. */
   #boxSecretKey: Uint8Array | undefined;
   #boxPublicKey: Uint8Array | undefined;
   /**

@@ -53,8 +53,8 @@ export interface Removal extends Origin {
    */
   readonly knew?: number | undefined;
   /**
-   * In v3: true if the removal ends a backup's grant that nobody has seen, so garbage collection must retain the
-   * removal.
+   * In v3: true if the removal ends a grant that exists only in a backup file, and is not in the membership log. The
+   * grant may still turn up, so garbage collection must retain the removal.
    */
   readonly isRevocation?: boolean | undefined;
 }
@@ -81,7 +81,10 @@ export interface NewSecret extends Origin {
   readonly type: 'secret';
   readonly hash: string;
   readonly replaces: readonly string[];
-  /** The first 8 bytes of the id of each grant that the author knew to have ended. See `key-access.ts`. */
+  /**
+   * The first 8 bytes of the id of each grant that the author knew to have ended. A new secret can arrive ahead of
+   * those removals, and the list tells its receiver to withhold the secret from the removed devices (`key-access.ts`).
+   */
   readonly out?: Uint8Array | undefined;
   /**
    * In v3: the garbage collections that the author knew of. For each grant id, the Lamport timestamp of the newest

@@ -136,8 +136,8 @@ export class V1Roster {
   }
 
   /**
-   * Records that a peer sent the statements with these ids, so that {@link knows} covers the dropped ones. Call it
-   * after {@link learn}.
+   * Records that a peer sent the statements with these ids, so that anti-entropy does not request again those that were
+   * dropped because they do not count (see {@link knows}). Call it after {@link learn}.
    */
   noteReceived(ids: readonly string[]): void {
     for (const id of ids) if (!this.has(id)) this.#dropped.add(id);

@@ -109,8 +109,8 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   *rotateKey(newSecret: () => string): Iterable<Statement> {
     const our = this.our;
     if (this.isIn(our) && !this.roster.mayRotate(our) && this.mayAdd()) {
-      // This grant has no quota left for secrets, so the device admits itself again as its person's device: a new grant
-      // has a quota of its own.
+      // This device has signed as many `secret` statements as one grant allows. So it admits itself again, as a device
+      // of its own person: the new grant has a fresh quota.
       const { person } = this.members.get(our)!;
       yield this.roster.add(our, our, true, this.nameOf(person));
       yield this.roster.agreement(

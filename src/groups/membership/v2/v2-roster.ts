@@ -12,8 +12,8 @@ import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
 import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';
 
 /**
- * The share of a device's removal quota that is reserved for its user (our choice). The device automatically confirms
- * the goodbyes of others with removals only while it has more than this left.
+ * The share of a device's removal quota that is reserved for removals that its user asks for (our choice). The device
+ * automatically confirms the goodbyes of others with removals only while it has more than this left.
  */
 const RESERVED_REMOVALS: number = MAX_PER_GRANT / 2;
 
@@ -101,7 +101,7 @@ export class V2Roster extends BaseRoster {
 
   /**
    * Drafts an `add`.
-   * @param by a member, as in the methods below, or a link key
+   * @param by the signer: a member's device, or a link key
    */
   add(by: PeerId, device: PeerId, isOwn: boolean, name: string, isKey?: boolean): Add {
     return { type: 'add', ...this.origin(by), device, isOwn, name, isKey };
@@ -136,8 +136,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Drafts the removal of a grant that nobody has seen. The grant's device is unknown, so the grant's id, repeated,
-   * fills the field `device`.
+   * Drafts the removal of a grant that exists only in a backup file, and is not in the membership log. The grant's
+   * device is unknown, so the grant's id, repeated, fills the field `device`.
    */
   revocation(by: PeerId, grant: string): Removal {
     return {
@@ -207,7 +207,8 @@ export class V2Roster extends BaseRoster {
 
   /**
    * The departed devices that `by` should remove once more, with a removal of its own. They are out only by their own
-   * goodbye, or by a removal from a device of their person that was admitted after them, so they could undo it.
+   * goodbye, or by a removal from a device of their person that was admitted after them, so they could still undo their
+   * own departure.
    */
   toConfirm(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);

@@ -41,8 +41,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
   if (draft.type === 'succession') {
     keepLine(author);
-    // A device that was offline learns the new owner by accepting one handover after the other. So the new succession
-    // lists the earlier ones as still valid.
+    // A device that was offline learns the new owner by accepting each succession in order. So the new succession lists
+    // the earlier ones as still valid.
     for (const one of counted.values()) if (one.statement.type === 'succession' && state.pinned.has(one.id)) keep(one);
   }
   const voids = new Set([

@@ -59,7 +59,7 @@ export class V3State implements MembershipState {
   readonly proposals: readonly SignedStatement<Succession>[];
   authority: Authority;
   readonly #discarded = new Set<string>();
-  /** Three indexes of counting statements, by the id of the grant or the restriction that each concerns. */
+  /** The removals that count, by the id of each grant that they end. */
   readonly #removals = new Map<string, SignedStatement<Removal>[]>();
   readonly #restrictions = new Map<string, SignedStatement<Restriction>[]>();
   readonly #releases = new Map<string, SignedStatement<Release>[]>();
@@ -216,8 +216,9 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * Lists the grants that count. A device shows under its first grant that has not ended, and any member can sign a
-   * grant that claims the device as its own. So such grants come last, unless the device has confirmed them.
+   * Lists the grants that count. A device is assigned to the person of its first listed grant that has not ended. Any
+   * member can sign a grant that claims another's device as its own, so claims that the device has not confirmed come
+   * last.
    */
   #listGrants(): readonly EvaluatedGrant[] {
     const all = [...this.tree.people.values()].flat().filter((grant) => this.exists(grant));
@@ -235,8 +236,9 @@ export class V3State implements MembershipState {
 
   #listProposals(): readonly SignedStatement<Succession>[] {
     const { tree, counted, pinned, voids } = this;
-    // A handover stops counting if its author's device is removed concurrently. Members may have accepted it by then,
-    // so a succession that a profile names is a proposal, too.
+    // An owner's succession stops counting if the device that signed it is removed concurrently. Members may have
+    // accepted it by then, and recorded that in their profiles. So a succession that a profile names is a proposal,
+    // too.
     const backed = [...counted.values()].flatMap((one) => {
       const { id, statement } = one;
       const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;

@@ -47,9 +47,9 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const authors = gone.filter((add) => below(add).some((one) => state.admits(one, 1)));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
-  // A restriction lists the grants that its reader had signed and that stay valid. The removals of those grants are
-  // retained. Otherwise the reader could undo its own garbage collection, and the grants would return without their
-  // removals.
+  // A restriction, which makes a person a reader, lists that person's `add` statements that stay valid. Garbage
+  // collection retains the removals of those grants. Otherwise the reader could undo its own garbage collection, and
+  // the grants would return without their removals.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
   );

@@ -10,8 +10,8 @@ import { isRemoval } from './per-person-evaluation.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /**
- * The reign in a device's newest profile, or else in the oldest `add` that admitted the device. `undefined` if no grant
- * names the device.
+ * The id of the succession whose owner a device recognises. It is the `reign` field of the device's newest profile, or
+ * else of the oldest `add` that admitted the device. `undefined` if no grant names the device.
  */
 export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
   const hasLeft = (grant: GrantNode): boolean =>
@@ -30,7 +30,7 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
 
 /**
  * Evaluates the membership log in the given reign, and then in each reign to which the device moves without asking its
- * user: after a handover, or after another device of the user accepted a proposal.
+ * user: after the owner has named a successor, or after another device of the user accepted a proposal.
  */
 export function evaluateFrom(tree: GrantTree, reign: string, device: PeerId): V3State {
   for (let state = new V3State(tree, reign), seen = new Set([reign]); ;) {

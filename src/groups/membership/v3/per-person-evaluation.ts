@@ -18,8 +18,8 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
-  // The oldest successions stay, since a device that was offline has to accept handovers in order. Those that a device
-  // has already accepted use no quota: the current succession lists them as valid.
+  // The oldest successions stay, since a device that was offline has to accept them in order. Those that a device has
+  // already accepted use no quota: the current succession lists them as valid.
   succession: 16,
   agree: -1,
   forget: -1,
@@ -56,9 +56,9 @@ export function standingOf(
   ]);
   const ids = new Set(all.map(({ id }) => id));
   const goodbyes = all.filter((one) => tree.authorGrantOf(one).isKey && kindOf(tree, one) === 'goodbye');
-  // A link key signs one goodbye after it has admitted somebody. Two goodbyes show that two people have used the key,
-  // so only the goodbyes count, and neither person gets in. A link key has no other devices, so all these goodbyes are
-  // under one grant.
+  // A link key is for a single use: after it has admitted a newcomer, it removes itself with a goodbye. Two goodbyes
+  // show that two people have used the key. Then only the goodbyes count, and neither person gets in. A link key has no
+  // other devices, so all these goodbyes are under one grant.
   if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
   const attackedBy = (removal: SignedStatement): readonly string[] => {
     if (!isRemoval(removal)) return [];
@@ -74,9 +74,9 @@ export function standingOf(
 }
 
 /**
- * Picks the statement that wins a cycle of conflicts: the first one in a cycle that depends on nothing outside itself,
- * which is a source of the graph's condensation. A statement that only waits for a cycle must not decide it, since its
- * device may have removed nobody.
+ * Picks the statement that wins a cycle of conflicts: the first one in a cycle that no undecided statement outside that
+ * cycle affects (a source among the strongly connected components). A statement that merely depends on a cycle's
+ * outcome must not be picked, since its device may have removed nobody.
  */
 function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);

@@ -21,8 +21,8 @@ import { kindOf, QUOTAS } from './per-person-evaluation.ts';
 /** A node admits nobody once the group has this many grants that have not ended (our choice, as in v2). */
 const MAX_OPEN = 256;
 /**
- * The share of a device's removal quota that is reserved for its user. The device automatically confirms the goodbyes
- * of others with removals only while it has more than this left.
+ * The share of a device's removal quota that is reserved for removals that its user asks for. The device automatically
+ * confirms the goodbyes of others with removals only while it has more than this left.
  */
 const RESERVED_REMOVALS: number = MAX_OPEN;
 /**
@@ -202,7 +202,8 @@ export class V3Roster extends BaseRoster<V3State> {
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
     const { state } = this;
     const open = [...devices.keys()].flatMap((device) => this.grantsOf(device));
-    // The author ends its own grants after all others, the lowest role first, so that it keeps its authority.
+    // If the signer removes itself, too, its own grants go last, and of those the one with the lowest role first. So it
+    // keeps the authority for the removals that remain.
     const grant = open.find(({ device }) => device !== by) ?? open.at(-1);
     if (grant === undefined) return undefined;
     const all = state.tree.claimedBy(grant.claimant).filter((one) => state.isOpen(one));
@@ -257,7 +258,7 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /** Drafts the removal of a backup's grant that nobody has seen. */
+  /** Drafts the removal of a grant that exists only in a backup file, and is not in the membership log. */
   revocation(by: PeerId, grant: string): Removal {
     return { type: 'remove', ...this.origin(by), ends: [grant], keeps: [], upTo: 0, isRevocation: true };
   }
@@ -326,9 +327,10 @@ export class V3Roster extends BaseRoster<V3State> {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const signingGrant = this.signingGrantOf(by);
     const out = this.access.outFor(signingGrant);
-    // A `secret` statement announces the garbage collections (`forget`) that its author has heard of, and members
-    // withhold the key from grants that a missing one may have dropped. Missing ones under this device's grant or its
-    // ancestors are not announced again. So a false announcement ends when a device that it locks out rotates the key.
+    // A `secret` statement lists the garbage collections (`forget` statements) that its author has heard of. Until a
+    // listed one arrives, members withhold the group key from the grants that it may have dropped. The new statement
+    // carries over those that are still awaited, except under this device's own grant or its ancestors. So a device
+    // that is locked out by a made-up garbage collection gets back in by rotating the key.
     const above = new Set(lineOf(signingGrant).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
