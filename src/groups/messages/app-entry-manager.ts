@@ -211,9 +211,9 @@ export class AppEntryManager {
   }
 
   /**
-   * Adds the index of a storage block (256 messages of one author) to the saved list under `key`, or removes it.
-   * Removal is needed because a block may be rebuilt from other entries, when a removed member has reused its sequence
-   * numbers.
+   * Adds the index of a storage block (256 messages of one author) to one of the saved lists of blocks that hold only
+   * app entries, or removes it from that list. Removal is needed because a block may be rebuilt from other entries,
+   * when a removed member has reused its sequence numbers.
    */
   #note(key: string, index: number, isListed: boolean): void {
     const indexes = this.#blocksAt(key) ?? [];

@@ -23,7 +23,8 @@ export class CausalOrder {
   readonly #ranks = new Map<PeerId, Map<number, number>>();
 
   /**
-   * Assigns a message its sort key, and lowers the keys of its author's earlier messages if they would sort after it.
+   * Assigns a message its sort key, which is normally its Lamport timestamp. If its author's earlier messages would
+   * sort after it, as when the author's clock was set back, their keys are lowered.
    * @returns whether any earlier key was lowered
    */
   add(entry: Pick<Entry, 'author' | 'number' | 'order'>): boolean {

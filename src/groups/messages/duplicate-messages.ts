@@ -12,7 +12,9 @@ import { hashOfMessage } from '../keys/group-crypto.ts';
  * is as many as a person can have devices.
  */
 const MAX_COPIES = 32;
-/** A message that was signed again after a fork names its original as `id#hash`. This separates the two. */
+/**
+ * The separator in `id#hash`, the reference by which a message that was signed again after a fork names its original.
+ */
 const SEPARATOR = '#';
 
 /**
@@ -115,9 +117,9 @@ export function forkedIdOf({ author, origin }: Entry): string | undefined {
 
 /**
  * Whether an edit or a take-back applies to this entry. After a fork one id names two messages, and each is signed
- * again as a new entry. So a change also has the hash of its target, except from release 9ff840f. A change without the
- * hash applies to both new entries if another device signed it. If the forked device did, it applies to neither, and
- * that device signs the change again for the right one.
+ * again as a new entry. So a change also names its target by hash, unless release 9ff840f wrote it. A change without a
+ * hash applies to both new entries if another device signed it. If the device whose log forked signed it, it applies to
+ * neither, and that device signs the change again for the right entry.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
   if (changes?.id !== forkedIdOf(entry)) return true;

@@ -56,10 +56,11 @@ export class ForkRepair implements AskedReplica {
   #upTo = 0;
   #isReported = false;
   /**
-   * Work for the end of the current event. `#isDue`: there was a sign of a fork, so the members' versions must be
-   * fetched. `#hasChanges`: a member has sent back an edit or a take-back of this device, which may need signing again.
+   * True if the current event showed a sign of a fork, so that the members' versions of this device's messages must be
+   * fetched at its end.
    */
   #isDue = false;
+  /** True if a member has sent back one of this device's edits or take-backs, which may need signing again. */
   #hasChanges = false;
 
   constructor(port: ForksPort) {
@@ -67,8 +68,8 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * The data by which a neighbour can detect a fork of its own log: the number and hash of its last message here, and
-   * of the message before a break in its hash chain.
+   * The data by which a neighbour can detect that its log has forked: the sequence number and hash of the neighbour's
+   * last message as this device stores it, and of the message before a break in the neighbour's hash chain.
    */
   tipsOf(peer: PeerId): readonly ForkTip[] {
     const { log, saved } = this.#port;

@@ -16,7 +16,7 @@ import { merged, lowerBound, withNumber } from './sorted-entries.ts';
 export interface MessageChange {
   readonly id: string;
   readonly isTakenBack: boolean;
-  /** The hash of the target message, or a prefix of that hash. */
+  /** The hash of the message that is edited or taken back, or a prefix of that hash. */
   readonly hash?: string;
   /**
    * If the target message is a re-signed copy, its reference to the original, so that the change applies to all other
@@ -42,7 +42,7 @@ export interface MessageFields {
 }
 
 /**
- * The array that a message's author signs. Readers ignore elements that they do not know.
+ * The array that a message's author signs. Decoders ignore elements that they do not know.
  * @param content the data, or a commitment to them
  */
 export function bodyOf(
@@ -162,7 +162,7 @@ const NOTHING: Line = { floor: 0, high: 0, gaps: [] };
 export class MessageLog {
   readonly #countsUpTo: (author: PeerId) => number;
   readonly #lines = new Map<PeerId, StoredLine>();
-  /** The entries of apps. `count`, `bytes` and `entries` leave them out, and {@link prune} spares them. */
+  /** The app entries. They are not part of this log's `count`, `bytes` and `entries`, and {@link prune} spares them. */
   readonly apps: AppEntryLog<Entry> = new AppEntryLog<Entry>();
   count = 0;
   bytes = 0;
@@ -189,7 +189,8 @@ export class MessageLog {
   /** The highest Lamport timestamp in the log that does not exceed `max`. */
   lastTimestamp(max: number): number {
     if (this.#last <= max) return this.#last;
-    // A timestamp is too far ahead: another member's clock was wrong, or this device's was until now.
+    // The log's highest timestamp is too far ahead: another member's clock was wrong, or this device's was until now.
+    // So search for the highest one within the limit.
     let latest = 0;
     for (const { order } of this.entries) if (order > latest && order <= max) latest = order;
     return latest;
@@ -310,7 +311,7 @@ export class MessageLog {
       const isChat = !isBlock && isApp?.(entry) !== true;
       const end = isBlock ? number + BLOCK - 1 : number;
       // Each entry names its author's previous app entry, which reveals missing ones. An entry right after a stored app
-      // entry can only name that one, so it need not be decoded.
+      // entry can only name that stored entry, so it need not be decoded.
       if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
       if (isBlock) blocks.push(entry);
       else if (!isChat) apps.push(entry);
@@ -370,8 +371,8 @@ export class MessageLog {
       const sizes = [...people.values()].map((each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
       const most = Math.max(...sizes);
       const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
-      // The oldest message among all of the person's devices is evicted. Choosing a device first could evict its only
-      // message before that is sent.
+      // The person with the largest share loses the oldest message among all their devices. Choosing a device first
+      // could evict that device's only message before it has been sent.
       const line = maxBy(lines, ({ entries }) => -(entries[0]?.order ?? Infinity))!;
       const oldest = line.entries.shift()!;
       raise(line, Math.max(line.floor, oldest.number));

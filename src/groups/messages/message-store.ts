@@ -1,6 +1,6 @@
 /**
- * The write path of a group's messages: it passes each through the eraser into the log and onto disk, detects
- * equivocation, and enforces the retention limits. docs/protocol/messages.md has the rules.
+ * The write path of a group's messages: it erases the content of those that were taken back, writes each to the log and
+ * to disk, detects equivocation, and enforces the retention limits. docs/protocol/messages.md has the rules.
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -55,7 +55,8 @@ export class MessageStore {
   readonly #members: MembershipLog;
   readonly #protocol: GroupProtocol;
   /**
-   * `undefined` if this version of the group protocol only hides taken-back messages, and does not erase their content.
+   * Erases the content of messages that were taken back. `undefined` if this version of the group protocol only hides
+   * them.
    */
   readonly #eraser: Eraser | undefined;
   readonly #outcome: () => EventOutcome;
@@ -295,7 +296,8 @@ export class MessageStore {
     // One event can bring more messages than the log holds. The app still gets each of them before it is pruned.
     if (forGood && entries.some((entry) => this.#fresh.includes(entry))) this.#notifyFresh();
     for (const { author, number } of entries) {
-      // A block may hold app entries, which outlive the chat around them.
+      // App entries are never pruned. So if the author has any, a storage block cannot be deleted whole along with its
+      // pruned chat messages.
       this.blocks.drop(author, number, forGood && !this.#log.apps.lines.has(author));
       if (forGood) this.#save(floorKey(author), number);
     }

@@ -8,9 +8,15 @@ import type { PastMembership } from '../membership/membership-log.ts';
  * further ahead comes from a wrong clock, and is ignored.
  */
 const MAX_AHEAD_MS: number = 24 * 3_600_000;
-/** The start of 2023, before any group existed. An earlier clock has been reset, and cannot judge timestamps. */
+/**
+ * The start of 2023, before any group existed. A local clock that shows an earlier time has been reset, so it cannot
+ * tell whether a timestamp is too far ahead.
+ */
 const FIRST_GROUP_MS = 1_672_531_200_000;
-/** The most messages of this device that a neighbour may claim beyond those stored here (our choice). */
+/**
+ * How far a neighbour's version vector may put this device's last sequence number above the one stored here (our
+ * choice). A higher number is ignored, and does not make this device skip numbers.
+ */
 const MAX_LOST = 100_000;
 
 export class OwnSequence {

@@ -50,8 +50,9 @@ export class ReceiptSender {
   }
 
   /**
-   * The receipts that an event's messages call for. Call it right after the event: by the time of its commit, the log
-   * may hold later messages that are not on disk.
+   * Computes the delivery receipts for the messages that an event of the core has stored. Call it right after the
+   * event. By the time the event is on disk, the log may hold later messages that are not, and a receipt must not
+   * confirm those.
    */
   dueFor(updates: readonly GroupUpdate[]): DueReceipts {
     const due = new Map<PeerId, readonly number[] | undefined>();

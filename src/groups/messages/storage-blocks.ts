@@ -85,7 +85,10 @@ export class Blocks {
     this.#blocks.add(blockKey(author, index));
   }
 
-  /** Notes a new message. {@link flush} saves it singly, unless it has joined a block or was dropped by then. */
+  /**
+   * Notes a new message. {@link flush} saves it under a database key of its own, unless it has been packed into a block
+   * or dropped by then.
+   */
   save(author: PeerId, number: number, bytes: number): void {
     this.found(author, number, bytes);
     this.#last!.unsaved.add(number);
@@ -146,7 +149,11 @@ export class Blocks {
     this.#port.save(messageKey(author, number), [seenAt, signed]);
   }
 
-  /** Deletes the dropped messages that {@link drop} left in a block. @param floor the last dropped number */
+  /**
+   * Deletes an author's pruned messages that are still on disk because they share a block with newer ones. The block is
+   * split, and its remaining messages are saved under a key each.
+   * @param floor the sequence number of the last pruned message
+   */
   trim(author: PeerId, floor: number): void {
     if (this.#blocks.has(blockKey(author, indexOf(floor)))) this.#divide(author, indexOf(floor));
   }

@@ -24,7 +24,7 @@ const MAX_BYTES = 512;
 export const MAX_TAKE_BACK_BYTES = 1_024;
 
 export interface TombstonesPort {
-  /** `undefined` for a device that was never a member. */
+  /** The person to whom a device belongs. `undefined` for a device that was never a member. */
   personOf(device: PeerId): PeerId | undefined;
   /** Decodes signed entries, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
@@ -38,7 +38,7 @@ export interface TombstonesPort {
 export class Tombstones implements SetReplica {
   readonly isSet = true;
   readonly #port: TombstonesPort;
-  /** The tombstones, by their short hash. */
+  /** The tombstones (take-backs that the message log has dropped), by their short hash. */
   readonly #all: Map<string, Entry>;
 
   constructor(port: TombstonesPort, saved: readonly Entry[]) {

@@ -66,7 +66,10 @@ export interface MessageCodec {
   signed(position: Position, fields: MessageFields, sign: (body: unknown) => Uint8Array): Entry;
 }
 
-/** The format of group protocol v1: number, time, data and link. The time is also the sort key. */
+/**
+ * The format of group protocol v1: sequence number, time, data, and the hash of the author's previous message. The time
+ * is also the sort key.
+ */
 export const TIMED_MESSAGES: MessageCodec = {
   entryOf: timedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),

@@ -3,8 +3,8 @@
  * `message-store.ts` stores the result, and `take-back-coverage.ts` has the rule.
  *
  * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
- * take-back that other members accept. An entry that loses its proof becomes a gap again, so no member offers an entry
- * that others refuse, and anti-entropy converges.
+ * take-back that other members accept. An erased entry whose take-back stops being valid becomes a gap again, so no
+ * member offers an entry that others refuse, and anti-entropy converges.
  */
 import { attachmentsIn } from '../../files/attachment.ts';
 import { isPeerId } from '../../../base/ids.ts';
@@ -26,8 +26,9 @@ const HOLDERS = 'take-backs';
 /** The most blank entries, which are headers without content, held in memory (our choice: 4 MiB at most). */
 const MAX_BLANKS = 4_096;
 /**
- * A key prefix, followed by the id of a blank entry. After a restart the log must still tolerate that entry's gap, or
- * it would raise its floor and give up missing messages.
+ * The database key prefix for the id of each message that arrived without content and waits for its take-back. Each is
+ * a gap in the message log. After a restart these gaps must still be exempt from the log's limit on gaps, or the log
+ * would stop requesting its oldest missing messages.
  */
 const BLANKS = 'blank/';
 
@@ -206,8 +207,8 @@ export class Eraser {
     if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
     if (log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
-    // Delete the pruned messages that are still on disk for all devices of the author's person, since any of them may
-    // have signed an edit of this message.
+    // Pruned messages can linger on disk in a storage block. Delete those of every device of the author's person, since
+    // any of these devices may have signed an edit of the message that was taken back.
     for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
     this.#port.erased(author, number);
   }
@@ -223,7 +224,10 @@ export class Eraser {
     if (this.#blanks.size > MAX_BLANKS) this.#release(this.#blanks.keys().next().value!);
   }
 
-  /** Forgets a blank entry. @returns whether it was held */
+  /**
+   * Forgets a message that arrived without content and was waiting for its take-back.
+   * @returns whether a message with this id was waiting
+   */
   #release(id: string): boolean {
     const wasHeld = this.#blanks.delete(id);
     if (wasHeld) this.#port.save(BLANKS + id, undefined);

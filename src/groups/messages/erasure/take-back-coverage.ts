@@ -1,7 +1,7 @@
 /**
- * Decides which entries a take-back covers: the message, its edits and its copies. The answer follows from two headers
- * and the members alone, so an erased entry can carry its own proof. docs/protocol/messages.md specifies erasure.
- * Sans-I/O.
+ * Decides which entries a take-back covers: the message, its edits and its copies. The answer depends only on the
+ * members and on the headers of the take-back and the entry, so an erased entry can prove that its erasure is valid by
+ * carrying the take-back. docs/protocol/messages.md specifies erasure. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { isOfApp } from '../app-entry-log.ts';
