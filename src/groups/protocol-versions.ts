@@ -72,8 +72,8 @@ export interface GroupProtocol {
   /** A device may remove the other devices of its person, no matter which device admitted them. */
   readonly removesSiblings: boolean;
   /**
-   * A grant can be revoked before any member has seen it, as that of an unused backup, and the group key can rotate
-   * without a removal.
+   * True if a grant can be revoked before any member has seen it, such as the grant in an unused backup, and if the
+   * group key can rotate without a removal.
    */
   readonly revokesGrants: boolean;
 }

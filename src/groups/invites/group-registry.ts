@@ -117,7 +117,7 @@ export class GroupRegistry {
 
   /**
    * Subscribes to a path of a peer's `groups` agent, and emits the answer.
-   * @param shown a request that is sent ahead, in a poke
+   * @param shown data that the peer needs in order to answer. They are sent in a poke, before the subscription
    */
   ask(peer: PeerId, path: string, shown?: object): Observable<DirectoryAnswer> {
     const answers = this.#app.watch(ANSWERS_PATH).pipe(

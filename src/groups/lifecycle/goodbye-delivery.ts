@@ -18,9 +18,9 @@ const QUIET_MS = 250;
  */
 export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   return shell.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people')).subscribe({
-    // After a failure the goodbye does not count as delivered, so the leave stays pending.
+    // A failure to sign can be ignored: the goodbye then does not count as delivered, so the leave stays pending.
     next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
-    // The caller gets this error from `goodbyeDelivered$`.
+    // An error of the group's update stream is ignored here, since `goodbyeDelivered$` reports it to the caller.
     error: () => undefined,
   });
 }

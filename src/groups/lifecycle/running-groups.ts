@@ -188,7 +188,8 @@ export class RunningGroups {
   }
 
   /**
-   * Opens a group for the app, or creates it. Another caller may close it meanwhile: see {@link isEnding}.
+   * Opens a group for the app, or creates it. Another caller may close it meanwhile, so the returned handle may be
+   * closing already. {@link isEnding} detects that.
    * @param isKeepGiven whether the app chose the retention itself
    */
   async open(name: string, keep: Retention, isKeepGiven: boolean): Promise<AnyHandle> {
@@ -280,7 +281,7 @@ export class RunningGroups {
   async renamed(): Promise<void> {
     const tell = async (name: string): Promise<void> =>
       (await this.openForFriends(name)).command((core) => core.tick());
-    // A group that cannot be opened or written publishes the name at its next start.
+    // Failures are ignored: if a group cannot be opened or written, it publishes the user's new name at its next start.
     await Promise.allSettled(Array.from(this.#directory.groups.keys(), tell));
   }
 

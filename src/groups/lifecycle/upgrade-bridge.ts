@@ -59,9 +59,9 @@ function hasEverybody({ members }: GroupShell): boolean {
 }
 
 /**
- * Stays in the v2 topic, keeping its membership statements and deleting its messages and app data. A device restored
- * from a backup made before the upgrade starts in that topic, and no member knows of the backup until then. Rejects
- * when the successor closes.
+ * Keeps an upgraded group's previous v2 topic running, with its membership statements but without its messages and app
+ * data. A device that is restored from a backup made before the upgrade starts in that topic, and no member can know in
+ * advance that such a backup exists. Rejects when the upgraded group, `successor`, closes.
  */
 async function remainForBackups(old: GroupShell, successor: GroupShell): Promise<void> {
   await old

@@ -9,7 +9,10 @@
  * write a minute).
  */
 const SAVE_EVERY_MS = 60_000;
-/** A burst of messages may run this far ahead of the clock, in ms. A larger lead means that the clock was set back. */
+/**
+ * Ephemeral messages are numbered by the time in ms, and each number must be higher than the last. So in a burst the
+ * numbers may run ahead of the clock, by up to this much. A larger lead means that the clock was set back.
+ */
 const MOMENT_MS = 1_000;
 
 export class EphemeralNumbers {

@@ -184,7 +184,10 @@ export class FailureDetector {
     return heartbeats.sort((a, b) => a.atMs - b.atMs).at(-1);
   }
 
-  /** The longest heartbeat interval that the online devices allow, in ms. */
+  /**
+   * The longest interval between this device's heartbeats, in ms. It grows with the number of online devices, unless
+   * one of them runs release 8aa7245, which expects a fixed interval.
+   */
   #intervalMs(nowMs: number): number {
     if (this.hasLegacy(nowMs)) return HEARTBEAT_MS;
     const online = [...this.#heartbeats.keys()].filter((device) => this.isOnline(device, nowMs));
@@ -213,7 +216,8 @@ export class FailureDetector {
     const backMs = this.#nowMs - nowMs;
     this.#nowMs = nowMs;
     if (backMs <= 0) return;
-    // After a jump the elapsed time is unknown, so a heartbeat is due at once, and all devices count as late.
+    // If the clock was set back by more than timer jitter, the elapsed time is unknown, so a heartbeat is due at once,
+    // and all devices count as late.
     const isJump = backMs > JITTER_MS;
     this.#sentMs = isJump || this.#sentMs === undefined ? undefined : this.#sentMs - backMs;
     for (const heartbeat of this.#heartbeats.values()) {

@@ -39,7 +39,7 @@ export class HeartbeatTracker {
   readonly #claims = new Map<PeerId, number>();
   /**
    * When the membership statements in each member's heartbeats were last accepted, in ms. A member that is not listed
-   * is new here, and has yet to get the statements in this device's heartbeat.
+   * has not been heard from yet, so it still needs the statements that this device's heartbeat carries.
    */
   readonly #statementsTakenMs = new Map<PeerId, number>();
   /**

@@ -1,6 +1,7 @@
 /**
- * The status of `group.show`. Every heartbeat carries it, so a status that cannot be sent must never stay current, or
- * all later heartbeats would fail.
+ * The user's status: the value that an app sets with `group.show` for online members to see, such as a cursor position.
+ * Every heartbeat carries it, so a status that cannot be sent must never stay current, or all later heartbeats would
+ * fail.
  */
 import type { Clock } from '../../base/clock.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
@@ -20,7 +21,10 @@ const HEARTBEAT_DEPTH = 2;
 
 export interface OwnStatusPort {
   readonly clock: Clock;
-  /** Sends a heartbeat with the current status. @param isLate true if it was delayed, so a closed group is no error */
+  /**
+   * Sends a heartbeat with the current status.
+   * @param isLate true if throttling has delayed the heartbeat. It is then no error if the group has closed meanwhile
+   */
   send(isLate: boolean): Promise<void> | undefined;
   changed(): void;
 }

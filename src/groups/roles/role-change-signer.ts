@@ -86,7 +86,8 @@ export class RoleChangeSigner {
     const { members, membership } = this.#core.port;
     if (!this.#expectRole()) return;
     const proposal = openProposalsOf(members).findLast(({ person }) => person === id);
-    // Another device of the user may have accepted the proposal a moment ago.
+    // A missing proposal is no error if that person is the owner already: another device of the user may have accepted
+    // the proposal a moment ago.
     if (proposal === undefined)
       return void this.#core.expect(this.#person(id)?.role === 'owner' ? undefined : 'no-proposal');
     this.#roles.follow(proposal.statement);

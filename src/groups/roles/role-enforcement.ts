@@ -52,8 +52,8 @@ export class RoleEnforcement {
     const { event, members, membership } = this.port;
     const before = this.#state;
     if (before.grants === members.grants) return;
-    // Record a new owner in this device's profile at once. Otherwise, after a restart, a conflicting handover that
-    // arrived meanwhile could take the place of this one.
+    // Record a new owner in this device's profile at once. Otherwise, after a restart, a conflicting succession that
+    // arrived meanwhile could replace the one that this device has accepted.
     if (membership.isIn && this.#owner !== this.#lastOwner) membership.introduce();
     if (membership.isIn) this.releaseOfficer();
     [this.#state, this.#lastOwner] = [stateOf(members), this.#owner];

@@ -38,7 +38,7 @@ function eventsOf({ person, by, isRival }: OpenProposal): readonly GroupEvent[] 
 
 /**
  * People with a device that is a member again because its removal stopped counting. Devices whose removal is about to
- * be repeated ("suspended") are left out: `membership-writer.ts` reports those.
+ * be signed again (`MembershipLog.suspended`) are left out: `membership-writer.ts` reports those.
  */
 function returned(before: RoleState, now: RoleState): readonly PeerId[] {
   const ended = new Set(before.grants.flatMap(({ id, isOpen }) => (isOpen ? [] : id)));

@@ -118,7 +118,7 @@ export interface AntiEntropyPort {
   mayHave(peer: PeerId, name: string): boolean;
   /** Called when a neighbour has sent these summaries, or a hash that stands for them. */
   learned?(peer: PeerId, summaries: Readonly<Record<string, unknown>>): void;
-  /** Called when the set of neighbours, or the set of a neighbour's open replicas, has changed. */
+  /** Called when a neighbour has come or gone, or has opened or closed a replica, such as a Yjs document. */
   reviewed(): void;
   /** Called when a delta of this replica exceeds the 4 MiB that members accept. */
   tooLarge(name: string): void;

@@ -15,7 +15,7 @@ export interface SharedDataPort {
 }
 
 export class AppReplicas {
-  /** The names of the open replicas, with their prefix. */
+  /** The names of the replicas that the app has open, each with the prefix {@link SHARED}. */
   readonly names: Set<string> = new Set<string>();
   readonly #port: SharedDataPort;
 

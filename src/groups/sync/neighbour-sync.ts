@@ -182,8 +182,8 @@ export class NeighbourSync {
   #onMessage(from: PeerId, message: SyncMessage): void {
     const { event, members, membership, forks, ephemeral, author } = this.#port;
     // A `hello` carries the user's status, which is accepted only from members. A newcomer does not know the members
-    // yet, so it accepts the status of any peer. A peer that was not known as a member got this device's `hello`
-    // without a status, and gets the status in answer to its first heartbeat.
+    // yet, so it accepts the status of any peer. Likewise, this device omits its own status from a `hello` to a peer
+    // that it does not know as a member. Such a peer gets the status later, in answer to its first heartbeat.
     if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
       this.#notify(from, 'hello', { status: message.status });
     if (message.type === 'give' && message.name === HEARTBEATS)

@@ -185,8 +185,9 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    // One signature check suffices if the device's last entry commits to all its others by their hash. That very entry
-    // is checked, since two entries may claim the last number. Otherwise each entry is checked.
+    // One signature check suffices if the device's last entry commits to all its others by their hash. Two entries may
+    // claim the last number, so the signature is checked on the same entry whose hash was compared. Without such a
+    // proof, each entry's signature is checked.
     const all = after(added);
     const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));

@@ -86,7 +86,10 @@ export function pick(
   return Object.fromEntries(fields.flatMap((field) => (field in record ? [[field, record[field]]] : [])));
 }
 
-/** The fields of a record that changed. Any other summary is returned whole. */
+/**
+ * The fields that differ between two summaries of a replica, with their new values. If either summary is not a plain
+ * object, the new one is returned whole.
+ */
 export function changedFields(before: unknown, now: unknown): unknown {
   if (!isRecord(before) || !isRecord(now)) return now;
   return Object.fromEntries(Object.entries(now).filter(([field, value]) => !isSame(before[field], value)));
