@@ -238,9 +238,6 @@ export class CoreParts {
       maxRumorBytes: this.maxRumorBytes,
       give: (to, message) => this.packets.add(to, message, false),
       learn: (statements) => {
-        // Heartbeats may carry membership statements, whose signatures are verified here. `EphemeralMessages` has only
-        // the domain-separation prefix of ephemeral messages, and since group protocol v3, statements are signed under
-        // another.
         if (this.membership.merge(statements.filter(this.#signer('statement').isGenuine))) this.sync.changed();
       },
     };

@@ -44,7 +44,7 @@ export interface EphemeralMessagesPort {
   /** The effects of the current event. */
   outcome(): EventOutcome;
   give(to: PeerId, message: SyncMessage): void;
-  /** Merges membership statements that a heartbeat carried. */
+  /** Verifies and merges the membership statements that a heartbeat carried, as it may under group protocol v1. */
   learn(statements: readonly Uint8Array[]): void;
 }
 
@@ -157,7 +157,7 @@ export class EphemeralMessages {
     const { version, statements, teller } = this.heartbeats.receive(ephemeral, nowMs);
     this.#port.sync.speaks(ephemeral.author, version);
     const unknown = statements.filter((one) => !this.#port.members.knows(this.#port.members.idOf(one)));
-    if (unknown.length > 0) this.#port.learn(unknown.filter((one) => this.#port.isGenuine(one)));
+    if (unknown.length > 0) this.#port.learn(unknown);
     return teller;
   }
 
