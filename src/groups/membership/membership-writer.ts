@@ -137,7 +137,7 @@ export class MembershipWriter {
     assert(!devices.some((device) => this.#members.isIn(device)), 'a removal that was allowed ends its devices');
     if (this.isIn) return;
     keepers.writeGoodbye();
-    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
+    keepers.run((keeperSync) => keeperSync.hurry(now(), 'roll'));
   }
 
   /** Ends the grant of a backup that nobody has used. The backup file holds the group key, so the group key rotates. */
@@ -216,7 +216,7 @@ export class MembershipWriter {
     const { keepers, now } = this.#port;
     if (!this.isIn || this.#members.isUpgraded !== false) return;
     this.publish(this.#members.upgrade!());
-    keepers.run((keeping) => keeping.hurry(now(), 'roll'));
+    keepers.run((keeperSync) => keeperSync.hurry(now(), 'roll'));
   }
 
   useSecrets(): void {

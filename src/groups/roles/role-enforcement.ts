@@ -23,7 +23,7 @@ export interface CoreRolesPort {
   readonly kept: { voids: VoidQuota | undefined };
   readonly event: { readonly nowMs: number; notify(news: GroupUpdate): void; refuse(reason: string): void };
   readonly membership: { readonly isIn: boolean; publish(statements: Iterable<object>): boolean; introduce(): void };
-  readonly keepers: { run(work: (keeping: { hurry(nowMs: number, name: string): void }) => void): void };
+  readonly keepers: { run(work: (keeperSync: { hurry(nowMs: number, name: string): void }) => void): void };
   readonly author: { readonly numbers: { next(order: number): { readonly number: number } } };
 }
 
@@ -95,7 +95,7 @@ export class RoleEnforcement {
 
   hurry(): void {
     const { event, keepers } = this.port;
-    keepers.run((keeping) => keeping.hurry(event.nowMs, 'roll'));
+    keepers.run((keeperSync) => keeperSync.hurry(event.nowMs, 'roll'));
   }
 
   /**

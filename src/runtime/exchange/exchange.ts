@@ -501,7 +501,7 @@ export class Exchange<Rumor extends RelayTerms> {
     // it.
     for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
       if (isOwed) log.entries.cursor(id, column, since);
-    this.newFile();
+    this.markCursorsUnsaved();
     this.#saveCursors();
     return true;
   }
@@ -510,7 +510,7 @@ export class Exchange<Rumor extends RelayTerms> {
    * Marks all pals' cursors as unsaved, so that they are written to the journal again. This is needed at a checkpoint
    * and before a truncation of the journal, after which recovery no longer reads the earlier cursor entries.
    */
-  newFile(): void {
+  markCursorsUnsaved(): void {
     for (const peer of this.#peers.all()) peer.savedCursor = -Infinity;
   }
 

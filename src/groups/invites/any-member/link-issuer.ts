@@ -164,7 +164,7 @@ export class LinkIssuer {
     const online = await firstValueFrom(handle.online$, { defaultValue: new Set<PeerId>() });
     await handle.command((core) => {
       run(core);
-      core.keepers.run((keeping) => keeping.hurry(core.nowMs, 'roll'));
+      core.keepers.run((keeperSync) => keeperSync.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
     // Wait until the neighbours have the new statements. At this point they have only been sent an anti-entropy

@@ -88,7 +88,7 @@ interface RunningOverlay {
   readonly overlay: TopicOverlay;
   /** Whether the topic is public, so that this node looks for members by rendezvous. False for a group's topic. */
   readonly isOpen: boolean;
-  readonly wish: OverlayRole;
+  readonly wantedRole: OverlayRole;
 }
 
 export class Overlays implements LocalSource {
@@ -142,7 +142,7 @@ export class Overlays implements LocalSource {
    */
   join(
     name: string,
-    wish: OverlayRole,
+    wantedRole: OverlayRole,
     changed: (type: 'up' | 'down', peer: PeerId) => void,
     isOpen: boolean = false,
   ): () => void {
@@ -153,8 +153,8 @@ export class Overlays implements LocalSource {
     this.#leave(topic);
     const port = this.#topicPort(name, topic, random.fork(`${topic} ${random.below(2 ** 32)}`), changed);
     const overlay = new this.#TopicOverlay({ ...port, isPrivate: !isOpen }, this.#port.overlay);
-    this.#running.set(topic, { name, overlay, isOpen, wish });
-    overlay.start(addresses.own.length === 0 ? 'leaf' : wish, addresses.record);
+    this.#running.set(topic, { name, overlay, isOpen, wantedRole });
+    overlay.start(addresses.own.length === 0 ? 'leaf' : wantedRole, addresses.record);
     for (const [peer, names] of this.#declined) if (names.has(this.#port.names.by(peer, topic))) overlay.hostUp(peer);
     if (isOpen) this.#rendezvous.seekAnew();
     this.#port.opened();
@@ -292,8 +292,8 @@ export class Overlays implements LocalSource {
     // A node that joined as a leaf for lack of an address becomes a full member once it has one. This matters because a
     // user with several devices opens groups before the node listens, and two leaves never become neighbours.
     const isDialable = this.#port.addresses.own.length > 0;
-    for (const { overlay, wish } of this.#running.values())
-      overlay.recordChanged(record, isDialable && wish === 'member');
+    for (const { overlay, wantedRole } of this.#running.values())
+      overlay.recordChanged(record, isDialable && wantedRole === 'member');
     this.#rendezvous.seekAnew();
   }
 

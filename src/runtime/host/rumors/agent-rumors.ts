@@ -487,7 +487,7 @@ export class AgentRumors {
   saveBefore(position: number): boolean {
     if (!this.#port.keepsRumors) return true;
     if (this.#copyForward?.position !== position) {
-      this.#exchange.newFile();
+      this.#exchange.markCursorsUnsaved();
       this.#copyForward = {
         position,
         numbers: [...this.#exchange.neededBefore(position, this.#port.limits.maxPayloadWindowBytes * RETAINED_SHARE)],
