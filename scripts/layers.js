@@ -18,7 +18,7 @@ export const LAYERS = [
   ],
   [
     'groups/group-chunk.js',
-    'groups/api/rare-calls-chunk.js',
+    'groups/api/membership-and-edit-calls-chunk.js',
     'groups/keepers/client/keeper-chunk.js',
     'groups/api/schema-chunk.js',
   ],

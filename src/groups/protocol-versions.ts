@@ -12,8 +12,8 @@ import { Eraser } from './messages/erasure/eraser.ts';
 import type { EraserPort } from './messages/erasure/eraser.ts';
 import type { MembershipLog } from './membership/membership-log.ts';
 import { V3MembershipLog } from './membership/v3/v3-membership-log.ts';
-import { ROLE_SUPPORT } from './roles/v3-exports.ts';
-import type { RoleSupport } from './roles/v3-exports.ts';
+import { ROLE_SUPPORT } from './roles/v3-role-support.ts';
+import type { RoleSupport } from './roles/v3-role-support.ts';
 import { COUNTED_MESSAGES, TIMED_MESSAGES } from './messages/wire.ts';
 import type { MessageCodec } from './messages/wire.ts';
 

@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { Invites } from '../pals/invites.ts';
 import type { PalsPort } from '../pals/pals-port.ts';
-import type { Peers } from '../network/peers/peers.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { Identity } from '../transport/identity.ts';
 
 /**
@@ -12,7 +12,7 @@ import type { Identity } from '../transport/identity.ts';
  */
 export function createInvites(
   pals: PalsPort,
-  peers: Peers,
+  peers: NetworkLayer,
   identity: Identity,
   clock: Clock,
   limits: NodeLimits,

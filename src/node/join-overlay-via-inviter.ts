@@ -8,7 +8,7 @@ import { topicOf as topicOfGroup } from '../groups/keys/credentials.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
 import { topicOf } from '../runtime/host/open-broadcasts.ts';
 import type { NodeEvent } from '../network/peers/node-events.ts';
-import type { Peers } from '../network/peers/peers.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { RunningApp } from './app.ts';
 
 /**
@@ -17,7 +17,7 @@ import type { RunningApp } from './app.ts';
  * @param app the handle of a group's broadcast. The links are maintained until it closes
  */
 export function linkAsGuest(
-  peers: Peers,
+  peers: NetworkLayer,
   events$: Observable<NodeEvent>,
   network: string,
   groups: ReadonlyMap<string, SavedGroup>,

@@ -1,10 +1,15 @@
 /** Collects the figures of `node.metrics`. */
 import type { NodeMetrics } from '../base/metrics.ts';
 import type { NodeEvent, NodeEvents } from '../network/peers/node-events.ts';
-import type { Peers } from '../network/peers/peers.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { RunningApp } from './app.ts';
 
-export function metricsOf(peers: Peers, events: NodeEvents, seen: number, apps: Iterable<RunningApp>): NodeMetrics {
+export function metricsOf(
+  peers: NetworkLayer,
+  events: NodeEvents,
+  seen: number,
+  apps: Iterable<RunningApp>,
+): NodeMetrics {
   const total = (type: NodeEvent['type']): number => events.total(type);
   return {
     links: peers.peers.length,

@@ -3,7 +3,7 @@ import { makeNearby } from '#nearby';
 import type { Clock } from '../base/clock.ts';
 import type { Nearby } from '../network/nearby/nearby-types.ts';
 import type { NodeEvents } from '../network/peers/node-events.ts';
-import type { Peers } from '../network/peers/peers.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import { parseAddress, privateNetworkOf } from '../transport/address/address.ts';
 import type { CheckedOptions } from './options.ts';
 
@@ -13,7 +13,7 @@ export function createNearby(
   node: Pick<Port, 'id' | 'name'> & { readonly pals: ReturnType<Port['pals']> },
   options: CheckedOptions,
   clock: Clock,
-  peers: Peers,
+  peers: NetworkLayer,
   events: NodeEvents,
   run: Port['run'],
 ): Nearby {

@@ -22,7 +22,7 @@ import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { after } from './timer-observable.ts';
 import { hasBytes } from '../lifecycle/pending-copies.ts';
-import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
+import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts';
 import { Closing } from './close-and-leave.ts';
 import type { Departures } from '../membership/departures.ts';
 import type { GroupCore } from '../core/group-core.ts';

@@ -5,7 +5,7 @@
 import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
-import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
+import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { PresenceDriver } from '../presence/presence-driver.ts';
 import type { HistoryView } from '../history/history-view.ts';

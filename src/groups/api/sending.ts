@@ -3,7 +3,7 @@ import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { flagsOf, nameInUse, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { copyData, encodePayload } from '../../marks/payload.ts';
-import { rareCalls, loadRareCalls } from './rare-calls-loader.ts';
+import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { MessageFiles } from '../attachments/message-files.ts';
 import type { SendOptions } from '../group.ts';

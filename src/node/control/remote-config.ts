@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { dataIn, encodePayload } from '../../marks/payload.ts';
-import type { Peers } from '../../network/peers/peers.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
 import { CONFIG_PATH } from '../topics/admin-config-read.ts';
 
 /** How long to wait for the remote config. It equals the default of `limits.pokeTimeoutMs`. */
@@ -11,7 +11,7 @@ const ANSWER_TIMEOUT_MS = 30_000;
 
 export interface RemotePort {
   readonly clock: Clock;
-  readonly router: Pick<Peers['router'], 'watch' | 'poke'>;
+  readonly router: Pick<NetworkLayer['router'], 'watch' | 'poke'>;
   /** The name that an agent has on the wire. */
   topicOf(agent: string): string;
 }

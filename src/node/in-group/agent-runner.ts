@@ -25,8 +25,8 @@ import { mapEffects } from '../../wrapper/effects/map-effects.ts';
 import type { Transform } from '../../wrapper/effects/map-effects.ts';
 import { routeEffects } from '../../wrapper/effects/route-effects.ts';
 import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
-import { noConfig } from './app-channel.ts';
-import type { AppChannel, GroupRun, LoggedMessage, Task } from './app-channel.ts';
+import { noConfig } from './app-log-view.ts';
+import type { AppLogView, GroupRun, LoggedMessage, Task } from './app-log-view.ts';
 import { HandledMessages } from './handled-messages.ts';
 import type { MessageName } from './handled-messages.ts';
 import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf } from './app-message-codec.ts';
@@ -46,7 +46,7 @@ export class GroupAgentRunner implements GroupRun {
   readonly #inner: Agent;
   readonly #settings: StaticSettings;
   readonly #ruleOf: RuleOf;
-  readonly #channel: AppChannel;
+  readonly #channel: AppLogView;
   readonly #session: string;
   /** The sequence number of the last message that the agent has published since it started (its session). */
   #number = 0;
@@ -59,7 +59,7 @@ export class GroupAgentRunner implements GroupRun {
   readonly #handled: HandledMessages;
   readonly outbox: TransactionalOutbox;
 
-  constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, channel: AppChannel, { random, saved }: Bowl) {
+  constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, channel: AppLogView, { random, saved }: Bowl) {
     [this.#inner, this.#settings, this.#ruleOf, this.#channel] = [inner, settings, ruleOf, channel];
     this.#session = newSession(random);
     this.#handled = new HandledMessages(saved, () => channel.me);

@@ -11,7 +11,7 @@ import type { App, RunningApp } from '../app.ts';
 import { callsOf } from '../object-calls.ts';
 import { copyPlain } from '../deep-copy.ts';
 import type { InGroup } from '../run-options.ts';
-import { noConfig } from './app-channel.ts';
+import { noConfig } from './app-log-view.ts';
 import { Poke } from './group-host.ts';
 import type { GroupHost } from './group-host.ts';
 

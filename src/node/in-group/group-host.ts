@@ -9,8 +9,8 @@ import { audiences } from '../../wrapper/run-in-group-hook.ts';
 import type { Wrapped } from '../../wrapper/run-in-group-hook.ts';
 import { claim } from '../../wrapper/object/object-ownership.ts';
 import { GroupAgentRunner } from './agent-runner.ts';
-import { AppChannel, notInGroups, TASK_WIRE } from './app-channel.ts';
-import type { GroupRun, Receipt, Task } from './app-channel.ts';
+import { AppLogView, notInGroups, TASK_WIRE } from './app-log-view.ts';
+import type { GroupRun, Receipt, Task } from './app-log-view.ts';
 import { LoggedObjectRunner } from './logged-object-runner.ts';
 import { unloggedRun } from './object-without-replay.ts';
 
@@ -35,7 +35,7 @@ export class Poke implements Receipt {
 
 export class GroupHost {
   readonly #host: Pick<Host, 'after' | 'deliver'>;
-  readonly #channel: AppChannel;
+  readonly #channel: AppLogView;
   run: GroupRun | undefined;
   /**
    * The tasks that wait to run as events of the agent: at most one for each entry of the group's log, and one for each
@@ -52,7 +52,7 @@ export class GroupHost {
    */
   constructor(host: Pick<Host, 'after' | 'deliver'>, group: GroupHandle, our: PeerId, app: string, agent: string) {
     this.#host = host;
-    this.#channel = new AppChannel(app, agent, group, our, (tasks) => this.#queue(tasks));
+    this.#channel = new AppLogView(app, agent, group, our, (tasks) => this.#queue(tasks));
   }
 
   /**

@@ -2,7 +2,7 @@
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { LoggedMessage } from './app-channel.ts';
+import type { LoggedMessage } from './app-log-view.ts';
 import { adding, has, numbersIn, without } from './interval-sets.ts';
 import type { Ranges } from './interval-sets.ts';
 

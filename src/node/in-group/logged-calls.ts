@@ -11,7 +11,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from '../../wrapper/object/call-codec.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
 import type { ReplicaLog, OrderedCall } from '../../wrapper/object/replica.ts';
-import type { AppChannel, LoggedMessage } from './app-channel.ts';
+import type { AppLogView, LoggedMessage } from './app-log-view.ts';
 import { nameOf } from './app-message-codec.ts';
 
 const SNAPSHOT = '/~/group/snapshot';
@@ -49,7 +49,7 @@ interface Tail {
 
 export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
-  readonly #channel: AppChannel;
+  readonly #channel: AppLogView;
   /**
    * The entries that the group's log had when the object's method calls were last read from it. A snapshot must name
    * these entries and not the current ones, since the log may grow while a replay awaits an asynchronous method.
@@ -68,7 +68,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
    * Gives access to an object's calls in the group's log, and to its snapshot.
    * @param saved a live view of the agent's saved values, valid until the agent stops
    */
-  constructor(saved: Bowl['saved'], channel: AppChannel) {
+  constructor(saved: Bowl['saved'], channel: AppLogView) {
     this.#saved = saved;
     this.#channel = channel;
   }

@@ -12,8 +12,8 @@ import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { failure, ObjectReplica } from '../../wrapper/object/replica.ts';
 import { andThen, attempt, inSequence } from '../../wrapper/object/maybe-promise.ts';
 import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
-import { noConfig } from './app-channel.ts';
-import type { AppChannel, GroupRun, Task } from './app-channel.ts';
+import { noConfig } from './app-log-view.ts';
+import type { AppLogView, GroupRun, Task } from './app-log-view.ts';
 import { LoggedCalls } from './logged-calls.ts';
 import type { GroupCall } from './logged-calls.ts';
 import { newSession, payloadOf } from './app-message-codec.ts';
@@ -22,7 +22,7 @@ type Result = MaybePromise<readonly Effect[]>;
 
 export class LoggedObjectRunner implements GroupRun {
   readonly #target: CheckedObject;
-  readonly #channel: AppChannel;
+  readonly #channel: AppLogView;
   readonly #calls: LoggedCalls;
   readonly #replica: ObjectReplica<GroupCall>;
   readonly #session: string;
@@ -33,7 +33,7 @@ export class LoggedObjectRunner implements GroupRun {
   /** True while an event is applying remote calls to the object. */
   #isBusy = false;
 
-  constructor(target: CheckedObject, channel: AppChannel, { saved, random }: Bowl) {
+  constructor(target: CheckedObject, channel: AppLogView, { saved, random }: Bowl) {
     this.#target = target;
     this.#channel = channel;
     this.#session = newSession(random);

@@ -12,13 +12,13 @@ import { andThen, attempt } from '../../wrapper/object/maybe-promise.ts';
 import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
 import { GroupAgentRunner } from './agent-runner.ts';
 import type { RuleOf } from './agent-runner.ts';
-import type { AppChannel } from './app-channel.ts';
+import type { AppLogView } from './app-log-view.ts';
 import { payloadOf } from './app-message-codec.ts';
 
 export function unloggedRun(
   target: CheckedObject,
   code: StaticSettings,
-  channel: AppChannel,
+  channel: AppLogView,
   bowl: Bowl,
 ): GroupAgentRunner {
   const { schemas, methods } = target;

@@ -4,8 +4,8 @@
  */
 import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
-import { TASK_WIRE } from './app-channel.ts';
-import type { AppChannel, LoggedMessage, Task } from './app-channel.ts';
+import { TASK_WIRE } from './app-log-view.ts';
+import type { AppLogView, LoggedMessage, Task } from './app-log-view.ts';
 import { ENTRY_OVERHEAD_BYTES, nameOf } from './app-message-codec.ts';
 import type { AppMessage } from './app-message-codec.ts';
 
@@ -19,7 +19,7 @@ interface UnsentMessage extends AppMessage {
 
 export class TransactionalOutbox {
   readonly #saved: Bowl['saved'];
-  readonly #channel: AppChannel;
+  readonly #channel: AppLogView;
   /** The size of each message that is not in the group's log yet, by key. It includes uncommitted messages. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
@@ -32,7 +32,7 @@ export class TransactionalOutbox {
    * Restores the outbox from an agent's saved values.
    * @param saved a live view of those values, valid until the agent stops
    */
-  constructor(saved: Bowl['saved'], channel: AppChannel) {
+  constructor(saved: Bowl['saved'], channel: AppLogView) {
     this.#saved = saved;
     this.#channel = channel;
     for (const key of this.#keys.sort((a, b) => this.#at(a)!.number - this.#at(b)!.number)) {

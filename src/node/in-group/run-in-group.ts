@@ -15,10 +15,10 @@ import type { Random } from '../../base/random.ts';
 import { MAX_START_EVENTS } from '../app.ts';
 import type { App, RunningApp } from '../app.ts';
 import type { InGroup } from '../run-options.ts';
-import { notInGroups } from './app-channel.ts';
+import { notInGroups } from './app-log-view.ts';
 import { facadeInGroup } from './facade.ts';
 import { GroupHost } from './group-host.ts';
-import { LogStatus } from './log-status.ts';
+import { AppLogStatus } from './app-log-status.ts';
 import { newSession } from './app-message-codec.ts';
 
 export interface InGroupPort {
@@ -84,7 +84,7 @@ async function start(
     news.unsubscribe();
     throw error;
   });
-  const status = new LogStatus(group);
+  const status = new AppLogStatus(group);
   const [events, early] = [new Subject<AgentEvent>(), [] as AgentEvent[]];
   let isEarly = true;
   news.add(

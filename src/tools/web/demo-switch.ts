@@ -5,7 +5,7 @@ import type { Attachment } from '../../groups/files/attachment.ts';
 import type { GroupFile } from '../../groups/files/file-types.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { PageCommand, PageListener, PageSource } from './page-protocol.ts';
-import type { NodeSource } from './node-source.ts';
+import type { NodeSource } from './node-backend.ts';
 import type { Demo } from './demo/demo-network.ts';
 
 /** Commands that go to the real node even during the demo. */

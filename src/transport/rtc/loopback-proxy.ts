@@ -4,7 +4,7 @@
  */
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
-import type { Caller, UdpSender } from './address-validation.ts';
+import type { Caller, UdpSender } from './source-address-validation.ts';
 import type { DataConnection } from './data-connection.ts';
 
 export const LOOPBACK = '127.0.0.1';

@@ -3,8 +3,8 @@
  * gets a native WebRTC endpoint on loopback, and a proxy that forwards its packets. I/O adapter.
  */
 import type { Connection, Visitor } from '../transport.ts';
-import { AddressValidator, keyOf, makeRoom } from './address-validation.ts';
-import type { Caller, UdpSender } from './address-validation.ts';
+import { AddressValidator, keyOf, makeRoom } from './source-address-validation.ts';
+import type { Caller, UdpSender } from './source-address-validation.ts';
 import type { Certificate } from './certificate.ts';
 import { openNative } from './node-datachannel-endpoint.ts';
 import type { Library } from './node-datachannel-endpoint.ts';

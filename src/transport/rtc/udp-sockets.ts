@@ -8,7 +8,7 @@ import type { Socket } from 'node:dgram';
 import { isIPv4, isIPv6 } from 'node:net';
 import { localHosts } from '../../base/platform/network-interfaces.ts';
 import { onWake } from '../../base/platform/wake-detector.ts';
-import type { UdpSender } from './address-validation.ts';
+import type { UdpSender } from './source-address-validation.ts';
 import { ignore, reply } from './loopback-proxy.ts';
 
 /**

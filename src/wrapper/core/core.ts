@@ -20,7 +20,7 @@ import { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { Refusal } from './known-peers.ts';
 import { GossipContext } from './gossip-context.ts';
 import type { HeldRoute } from './held-rumors.ts';
-import { PeerSourceWatches } from './peer-source-watches.ts';
+import { PalsAndOverlayWatches } from './pals-and-overlay-watches.ts';
 import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.ts';
 import { ProxyPassing } from './proxy-passing.ts';
 import type { RestoredRumor } from './proxy-passing.ts';
@@ -80,7 +80,7 @@ export class GossipCore<Body> {
   readonly #passing: ProxyPassing<Body>;
   readonly #rumors: RumorPolicy<Body>;
   readonly #audience: HearTellEnforcement<Body>;
-  readonly #localWatches: PeerSourceWatches<Body>;
+  readonly #localWatches: PalsAndOverlayWatches<Body>;
   readonly #setup: Pick<CoreSetup<Body>, 'maxHops' | 'given' | 'hopsToPass' | 'pinConfig'>;
   #persisted: unknown;
 
@@ -92,7 +92,7 @@ export class GossipCore<Body> {
     this.#passing = new ProxyPassing(this.#context, setup, setup.held);
     this.#rumors = new RumorPolicy(this.#context, this.#passing, setup, setup.quarantined);
     this.#audience = new HearTellEnforcement(this.#context);
-    this.#localWatches = new PeerSourceWatches(this.#context, this.#audience);
+    this.#localWatches = new PalsAndOverlayWatches(this.#context, this.#audience);
   }
 
   get config(): GossipConfig {

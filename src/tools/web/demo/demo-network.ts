@@ -14,7 +14,7 @@ import { gossiper } from '../../../node/topics/text-line-agent.ts';
 import { MemoryNetwork } from '../../../transport/memory-transport.ts';
 import { idStartOf } from '../app-observer.ts';
 import type { ShownApp } from '../app-observer.ts';
-import { NodeSource } from '../node-source.ts';
+import { NodeSource } from '../node-backend.ts';
 import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU } from './demo-script.ts';
 import type { DemoName } from './demo-script.ts';
 import { textOf } from '../message-text.ts';

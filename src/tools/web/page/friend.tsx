@@ -14,7 +14,7 @@ import { parseInvite } from '../../../pals/invite-link.ts';
 import { gossiper } from '../../../node/topics/text-line-agent.ts';
 import { MessageArchive } from '../message-archive.ts';
 import { DisplayNames } from '../display-names.ts';
-import { NodeSource } from '../node-source.ts';
+import { NodeSource } from '../node-backend.ts';
 import { DEFAULT_CHAT } from '../default-chat.ts';
 import { App, listenToKeys } from './app.tsx';
 import { hostName, me, setBackend, applyUpdate } from './state.ts';

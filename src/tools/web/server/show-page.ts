@@ -13,7 +13,7 @@ import { pageFiles } from './static-files.ts';
 import type { ShownApp } from '../app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
 import { DisplayNames } from '../display-names.ts';
-import { NodeSource } from '../node-source.ts';
+import { NodeSource } from '../node-backend.ts';
 import { KEY, pageAgent } from './access-key-agent.ts';
 import { serve } from './page-server.ts';
 import { DemoSwitch } from '../demo-switch.ts';

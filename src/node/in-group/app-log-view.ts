@@ -60,7 +60,7 @@ export interface Receipt {
   stored?: Promise<void>;
 }
 
-export class AppChannel {
+export class AppLogView {
   readonly app: string;
   /** The name under which the app's agent runs on this device. */
   readonly agent: string;
@@ -70,7 +70,7 @@ export class AppChannel {
   readonly queue: (tasks: readonly Task[]) => Promise<void>;
   receipt: Receipt = {};
 
-  constructor(app: string, agent: string, group: GroupHandle, our: PeerId, queue: AppChannel['queue']) {
+  constructor(app: string, agent: string, group: GroupHandle, our: PeerId, queue: AppLogView['queue']) {
     [this.app, this.agent, this.#group, this.our, this.queue] = [app, agent, group, our, queue];
   }
 

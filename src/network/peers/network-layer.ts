@@ -55,7 +55,7 @@ import { TopicNames } from './wire/blinded-topic-names.ts';
 
 const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-server.ts'));
 
-/** The most peers with address hints from {@link Peers.told} (our choice: the members of a hundred groups). */
+/** The most peers with address hints from {@link NetworkLayer.told} (our choice: the members of a hundred groups). */
 const MAX_HINTED_PEERS = 1_000;
 
 /** The node's network options, already validated. */
@@ -98,7 +98,7 @@ export interface PeersOptions {
  */
 export const MAX_MEMBERS = 64;
 
-export class Peers {
+export class NetworkLayer {
   readonly router: MessageRouter;
   readonly overlays: Overlays;
   readonly bulkTransfers: BulkTransfers;

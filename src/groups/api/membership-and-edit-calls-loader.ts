@@ -3,11 +3,11 @@
  * such as `invite` or `leave`.
  */
 import { lazily } from '../../base/util/lazy-import.ts';
-import type * as code from './rare-calls-chunk.ts';
+import type * as code from './membership-and-edit-calls-chunk.ts';
 
 /** The module `rare-calls-chunk.ts`, or `undefined` until it has loaded. */
 export let rareCalls: typeof code | undefined;
 
 export const loadRareCalls: () => Promise<typeof code> = /* @__PURE__ */ lazily(
-  async () => (rareCalls = await import('./rare-calls-chunk.ts')),
+  async () => (rareCalls = await import('./membership-and-edit-calls-chunk.ts')),
 );

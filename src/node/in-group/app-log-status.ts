@@ -6,7 +6,7 @@ import type { InGroup } from '../run-options.ts';
 /** The share of a group's quota for app messages from which apps get the event `nearly-full` (our choice). */
 const NEARLY_FULL_SHARE = 0.8;
 
-export class LogStatus implements InGroup {
+export class AppLogStatus implements InGroup {
   readonly #group: GroupHandle;
   /**
    * The warnings (`incomplete`, `nearly-full`) that applied at the last call of {@link changes}, so that each is

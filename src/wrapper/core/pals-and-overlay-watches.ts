@@ -13,7 +13,7 @@ import type { RequestedOverlayRole, PalsList } from './inputs-and-effects.ts';
  */
 const LOCAL_RETRY_MS = 60_000;
 
-export class PeerSourceWatches<Body> {
+export class PalsAndOverlayWatches<Body> {
   readonly #context: GossipContext<Body>;
   readonly #audience: HearTellEnforcement<Body>;
   /**

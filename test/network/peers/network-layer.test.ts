@@ -3,7 +3,7 @@ import { Host } from '../../../src/runtime/host/host.ts';
 import { topicOf } from '../../../src/runtime/host/open-broadcasts.ts';
 import { checkOptions } from '../../../src/node/options.ts';
 import { NodeEvents } from '../../../src/network/peers/node-events.ts';
-import { Peers } from '../../../src/network/peers/peers.ts';
+import { NetworkLayer } from '../../../src/network/peers/network-layer.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
@@ -60,7 +60,7 @@ async function assemble(name = 'ann', memory = new MemoryNetwork(), discover = t
     pals: () => ({ isPal: () => false, isNear: () => false, known: new Map() }),
     report: () => undefined,
   });
-  const network = new Peers({
+  const network = new NetworkLayer({
     identity,
     config: options,
     transports: [memory.transport(name)],

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { defineMarks, peerId, withGossip } from '../../../src/index.ts';
 import type { HearsayNode } from '../../../src/index.ts';
 import type { Invitation, ProfileView } from '../../../src/tools/web/page-protocol.ts';
-import { NodeSource } from '../../../src/tools/web/node-source.ts';
+import { NodeSource } from '../../../src/tools/web/node-backend.ts';
 import { Friends, people } from '../../groups/support/friends.ts';
 
 async function sourceOf(node: HearsayNode): Promise<NodeSource> {
