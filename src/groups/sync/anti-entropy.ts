@@ -126,8 +126,10 @@ export interface AntiEntropyPort {
 
 /** The target size of a delta that can be divided (our choice: a few hundredths of a second to apply). */
 const DELTA_BYTES: number = 256 * 1024;
-/** The most `give` messages for one delta. They carry 4 MiB, as much as may be queued on a link. */
-const MAX_PARTS: number = (4 * 1024 * 1024) / PART_BYTES;
+/** The size of the largest delta, which is as much as may be queued on a link. */
+const MAX_DELTA_BYTES: number = 4 * 1024 * 1024;
+/** The most `give` messages for one delta. */
+const MAX_PARTS: number = Math.ceil(MAX_DELTA_BYTES / PART_BYTES);
 /** The flow-control window: the most unacknowledged `give` messages for one neighbour. */
 const WINDOW = 8;
 /** The timeout of a `want`, in ms. After this long without a `give`, the next neighbour is asked. */
@@ -630,7 +632,7 @@ export class AntiEntropy {
     const all = this.#port.mayHave(to, name) ? this.#replicas.get(name) : undefined;
     const replica = (this.#neighbours.get(to)?.version === 1 ? forLegacy(all) : undefined) ?? all;
     const bytes = replica?.missing(theirs, DELTA_BYTES) ?? new Uint8Array(0);
-    if (bytes.length <= MAX_PARTS * PART_BYTES) return partsOf(name, bytes);
+    if (bytes.length <= MAX_DELTA_BYTES) return partsOf(name, bytes);
     this.#port.tooLarge(name);
     return [nothingOf(name)];
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { PART_BYTES } from '../../../src/groups/sync/summaries.ts';
-import { SYNC_VERSION, TIMEOUT_MS, AntiEntropy } from '../../../src/groups/sync/anti-entropy.ts';
+import { SYNC_VERSION, TIMEOUT_MS, AntiEntropy, partsOf } from '../../../src/groups/sync/anti-entropy.ts';
 import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { idOf } from '../support/members.ts';
@@ -69,6 +69,15 @@ const give = (name: string, bytes: Uint8Array, part = 0, of = 1): SyncMessage =>
 const nothing = (name: string): SyncMessage => give(name, NOTHING, 0, 0);
 
 describe('asking', () => {
+  test('a delta of the largest size is merged, although its last part is not full', () => {
+    const log = new Highest(1);
+    const { sync } = member({ log });
+    sync.met(ANN);
+    sync.received(ANN, have({ log: 7 }), 0);
+    for (const part of partsOf('log', new Uint8Array(4 * 2 ** 20).fill(7))) sync.received(ANN, part, 0);
+    expect(log.value).toBe(7);
+  });
+
   test('new neighbours with the same data say only that', () => {
     const { sync, out } = member({ log: new Highest(3) });
     sync.met(ANN);
