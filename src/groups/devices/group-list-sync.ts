@@ -32,7 +32,9 @@ export interface GroupListSyncPort {
   readonly running: RunningGroups;
 }
 
-/** The view that {@link GroupListSync} needs of the device group, which is the hidden group of the user's own devices. */
+/**
+ * The view that {@link GroupListSync} needs of the device group, which is the hidden group of the user's own devices.
+ */
 export interface DeviceGroupView {
   readonly members: MembershipLog;
   /** The user's current devices, without backup keys. */

@@ -1,7 +1,7 @@
 /**
- * Key distribution through the mailboxes of keepers (docs/protocol/sealed-boxes.md). A device that lacks an epoch secret
- * derives another keeper store than the other members use, so sealed boxes are its only way back. Three rules bring all
- * devices to one store again, after any absence:
+ * Key distribution through the mailboxes of keepers (docs/protocol/sealed-boxes.md). A device that lacks an epoch
+ * secret derives another keeper store than the other members use, so sealed boxes are its only way back. Three rules
+ * bring all devices to one store again, after any absence:
  *
  *   - The author of a secret sends it to every device.
  *   - A device that may have missed a box asks every device for the secrets.

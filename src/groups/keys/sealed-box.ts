@@ -1,6 +1,6 @@
 /**
- * Sealed boxes: anonymous public-key encryption to one device (docs/protocol/sealed-boxes.md). The bytes reveal neither the
- * content nor the sender to the keeper that stores them.
+ * Sealed boxes: anonymous public-key encryption to one device (docs/protocol/sealed-boxes.md). The bytes reveal neither
+ * the content nor the sender to the keeper that stores them.
  *
  *     ephemeral X25519 public key 32 · ChaCha20-Poly1305 of the content, under a hash of the shared secret
  */

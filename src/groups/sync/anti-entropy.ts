@@ -180,7 +180,9 @@ interface Asked {
 
 /** The most peers whose messages arrived before they became neighbours (our choice: more than connect at once). */
 const MAX_EARLY = 16;
-/** How many ticks a neighbour's first `hello` may take (our choice: 10 to 15 s, since it may wait for a tick itself). */
+/**
+ * How many ticks a neighbour's first `hello` may take (our choice: 10 to 15 s, since it may wait for a tick itself).
+ */
 const HELLO_TICKS = 3;
 const ASK_FOR_ALL: SyncMessage = { type: 'want', name: '', summary: { version: SYNC_VERSION } };
 

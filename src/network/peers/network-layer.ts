@@ -59,7 +59,7 @@ const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-serv
 const MAX_HINTED_PEERS = 1_000;
 
 /** The node's network options, already validated. */
-export interface PeersConfig extends DirectAddressesConfig {
+export interface NetworkLayerConfig extends DirectAddressesConfig {
   readonly carry: Carry;
   /** Whether to hole-punch, which reveals this node's IP addresses to pals with a relayed link. */
   readonly direct: boolean;
@@ -73,9 +73,9 @@ export interface PeersConfig extends DirectAddressesConfig {
   readonly networkKey: Uint8Array | undefined;
 }
 
-export interface PeersOptions {
+export interface NetworkLayerOptions {
   readonly identity: Identity;
-  readonly config: PeersConfig;
+  readonly config: NetworkLayerConfig;
   /**
    * The transports over which the node dials and listens.
    * @defaultValue WebSockets and WebRTC
@@ -103,7 +103,7 @@ export class NetworkLayer {
   readonly overlays: Overlays;
   readonly bulkTransfers: BulkTransfers;
   readonly #linkChanges = new LinkChangeSource(() => this.peers);
-  readonly #options: PeersOptions;
+  readonly #options: NetworkLayerOptions;
   readonly #connections: ConnectionManager;
   /** Performs the effects of the connection manager. */
   readonly #driver: ConnectionDriver;
@@ -136,7 +136,7 @@ export class NetworkLayer {
    * Creates the parts of the network layer, and wires them together.
    * @throws HearsayError `HEARSAY_BAD_CONFIG`
    */
-  constructor(options: PeersOptions) {
+  constructor(options: NetworkLayerOptions) {
     const { identity, config, store, clock, random, host, events } = options;
     const { limits, network } = config;
     this.#discovers = config.discover;

@@ -5,7 +5,7 @@ import type { Attachment } from '../../groups/files/attachment.ts';
 import type { GroupFile } from '../../groups/files/file-types.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { PageCommand, PageListener, PageSource } from './page-protocol.ts';
-import type { NodeSource } from './node-backend.ts';
+import type { NodeBackend } from './node-backend.ts';
 import type { Demo } from './demo/demo-network.ts';
 
 /** Commands that go to the real node even during the demo. */
@@ -23,7 +23,7 @@ const NOTHING = (): void => undefined;
 
 export class DemoSwitch implements PageSource {
   readonly #node: HearsayNode;
-  readonly #real: NodeSource;
+  readonly #real: NodeBackend;
   readonly #app: string;
   /** For each listener, the function that unsubscribes it from the real node or the demo, whichever is shown. */
   readonly #listeners = new Map<PageListener, () => void>();
@@ -37,7 +37,7 @@ export class DemoSwitch implements PageSource {
   readonly #ready: Promise<void>;
 
   /** @param practises whether pages first show the demo with scripted friends, instead of the real node */
-  constructor(node: HearsayNode, own: NodeSource, app: string, practises: boolean) {
+  constructor(node: HearsayNode, own: NodeBackend, app: string, practises: boolean) {
     [this.#node, this.#real, this.#app] = [node, own, app];
     if (!practises) this.#current = own;
     this.#ready = practises ? this.practise(true).catch((error: Error) => this.#fail(error)) : Promise.resolve();

@@ -45,7 +45,7 @@ const REFRESH_MS = 2_000;
 /** The debounce delay before the view model is refreshed, since changes of pals and links come in bursts. */
 const DEBOUNCE_MS = 50;
 
-export interface NodeSourceOptions {
+export interface NodeBackendOptions {
   readonly node: HearsayNode;
   readonly app: ShownApp;
   /** The user's display name. @defaultValue the node's name */
@@ -56,9 +56,9 @@ export interface NodeSourceOptions {
   friendPage(): Promise<string | undefined>;
 }
 
-export class NodeSource implements PageSource {
+export class NodeBackend implements PageSource {
   readonly model: ViewModel;
-  readonly #given: NodeSourceOptions;
+  readonly #given: NodeBackendOptions;
   readonly #app: AppObserver;
   readonly #groups: GroupListObserver;
   readonly #subscription: Subscription;
@@ -71,7 +71,7 @@ export class NodeSource implements PageSource {
   #parted: Friend | undefined;
   readonly #answers = new Subject<Extract<PageCommand, { readonly do: 'confirm' }>>();
 
-  constructor(given: NodeSourceOptions) {
+  constructor(given: NodeBackendOptions) {
     const { node, app, frame } = given;
     this.#given = given;
     this.model = new ViewModel(

@@ -3,9 +3,9 @@
  * tell, and which rumors to deliver, forward, pass and remember. It follows test/rules.md#gossip. Payloads, hashes, the
  * clock and the RNG come from outside.
  *
- * Subscriptions are in hear-tell-enforcement.ts, the watches of the local pals and overlay in peer-source-watches.ts,
- * decisions about rumors in rumor-policy.ts, and passing in proxy-passing.ts. `src/runtime/exchange` moves rumors
- * between nodes.
+ * Subscriptions are in hear-tell-enforcement.ts, the watches of the local pals and overlay in
+ * pals-and-overlay-watches.ts, decisions about rumors in rumor-policy.ts, and passing in proxy-passing.ts.
+ * `src/runtime/exchange` moves rumors between nodes.
  *
  * The caller must perform all effects in order. It must also validate an agent's output (`configChange`, the marks)
  * before making it an input, because a step cannot be undone. Sans-I/O.

@@ -2,13 +2,13 @@ import { expect, test } from '@jest/globals';
 import { defineMarks, peerId, withGossip } from '../../../src/index.ts';
 import type { HearsayNode } from '../../../src/index.ts';
 import type { Invitation, ProfileView } from '../../../src/tools/web/page-protocol.ts';
-import { NodeSource } from '../../../src/tools/web/node-backend.ts';
+import { NodeBackend } from '../../../src/tools/web/node-backend.ts';
 import { Friends, people } from '../../groups/support/friends.ts';
 
-async function sourceOf(node: HearsayNode): Promise<NodeSource> {
+async function sourceOf(node: HearsayNode): Promise<NodeBackend> {
   const app = await node.run('chat', withGossip({}, { marks: defineMarks({}) }));
   const names = { of: () => '', setNickname: () => Promise.resolve(), renamed: () => Promise.resolve() };
-  return new NodeSource({ node, app, names, friendPage: () => Promise.resolve(undefined) });
+  return new NodeBackend({ node, app, names, friendPage: () => Promise.resolve(undefined) });
 }
 
 test('a link to a group leads into it, although somebody wrote alone in one of the same name', async () => {

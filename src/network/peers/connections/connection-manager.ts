@@ -1,6 +1,6 @@
 /**
  * The connection manager: the state machine that decides when to dial pals and other needed peers, where to reserve
- * relays, and when to hole-punch. Overlays and explicit calls such as `Peers.connect` also dial, by themselves.
+ * relays, and when to hole-punch. Overlays and explicit calls such as `NetworkLayer.connect` also dial, by themselves.
  *
  *   - Pals and other needed peers are dialled until there is a link, and again when it is lost, with exponential
  *     back-off that resets once a link holds for 5 s. If a link breaks sooner, and neither side closed it, the redial

@@ -14,7 +14,7 @@ import { gossiper } from '../../../node/topics/text-line-agent.ts';
 import { MemoryNetwork } from '../../../transport/memory-transport.ts';
 import { idStartOf } from '../app-observer.ts';
 import type { ShownApp } from '../app-observer.ts';
-import { NodeSource } from '../node-backend.ts';
+import { NodeBackend } from '../node-backend.ts';
 import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU } from './demo-script.ts';
 import type { DemoName } from './demo-script.ts';
 import { textOf } from '../message-text.ts';
@@ -42,7 +42,7 @@ interface DemoPeer {
 }
 
 export interface Demo {
-  readonly source: NodeSource;
+  readonly source: NodeBackend;
   close(): Promise<void>;
 }
 
@@ -63,7 +63,7 @@ class DemoNetwork {
   readonly #names = new Map<string, string>();
   readonly #timers = new Set<NodeJS.Timeout>();
   #quietUntilMs = 0;
-  #source: NodeSource | undefined;
+  #source: NodeBackend | undefined;
   #dir = '';
   #closing: Promise<void> | undefined;
 
@@ -71,7 +71,7 @@ class DemoNetwork {
     [this.#app, this.#you] = [app, you];
   }
 
-  async open(): Promise<NodeSource> {
+  async open(): Promise<NodeBackend> {
     this.#dir = await mkdtemp(join(tmpdir(), 'hearsay-practice-'));
     // A link's latency is 6 to 40 ms, as among friends in one country.
     const rng = seededRandom(this.#dir);
@@ -92,7 +92,7 @@ class DemoNetwork {
       setNickname: async (peer: string, name: string) => void this.#names.set(peer, name),
       renamed: async () => undefined,
     };
-    const source = new NodeSource({
+    const source = new NodeBackend({
       node,
       app,
       name: this.#you,

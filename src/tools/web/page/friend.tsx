@@ -14,7 +14,7 @@ import { parseInvite } from '../../../pals/invite-link.ts';
 import { gossiper } from '../../../node/topics/text-line-agent.ts';
 import { MessageArchive } from '../message-archive.ts';
 import { DisplayNames } from '../display-names.ts';
-import { NodeSource } from '../node-backend.ts';
+import { NodeBackend } from '../node-backend.ts';
 import { DEFAULT_CHAT } from '../default-chat.ts';
 import { App, listenToKeys } from './app.tsx';
 import { hostName, me, setBackend, applyUpdate } from './state.ts';
@@ -189,7 +189,7 @@ async function startNode(): Promise<HearsayNode> {
   return node;
 }
 
-let source: NodeSource | undefined;
+let source: NodeBackend | undefined;
 
 async function open(): Promise<void> {
   [stage.value, problem.value] = ['opening', ''];
@@ -214,14 +214,14 @@ async function open(): Promise<void> {
   }
 }
 
-async function start(): Promise<NodeSource> {
+async function start(): Promise<NodeBackend> {
   const node = await startNode();
   const app = await node.run(
     DEFAULT_CHAT.app,
     gossiper(DEFAULT_CHAT.config, () => undefined),
   );
   const names = new DisplayNames(node);
-  const shown = new NodeSource({
+  const shown = new NodeBackend({
     node,
     app,
     names,

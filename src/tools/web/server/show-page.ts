@@ -13,7 +13,7 @@ import { pageFiles } from './static-files.ts';
 import type { ShownApp } from '../app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
 import { DisplayNames } from '../display-names.ts';
-import { NodeSource } from '../node-backend.ts';
+import { NodeBackend } from '../node-backend.ts';
 import { KEY, pageAgent } from './access-key-agent.ts';
 import { serve } from './page-server.ts';
 import { DemoSwitch } from '../demo-switch.ts';
@@ -60,7 +60,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
   check(node, options);
   const { port, practise = false } = options;
   // If `options.app` is set, that app is already running, and its first messages may be in flight. So nothing may be
-  // awaited in that case before the page's backend (`NodeSource`) subscribes to the app.
+  // awaited in that case before the page's backend (`NodeBackend`) subscribes to the app.
   const own =
     options.app === undefined
       ? await node.run(
@@ -73,7 +73,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
   // The page for invited friends' browsers runs only the default chat, so it is not offered for another app.
   const friendPage = async (): Promise<string | undefined> =>
     app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
-  const source = new NodeSource({ node, app, names, frame: { canPractise: true }, friendPage });
+  const source = new NodeBackend({ node, app, names, frame: { canPractise: true }, friendPage });
   const shown = new DemoSwitch(node, source, app.name, practise && node.pals.mutuals().length === 0);
   let keyStore: App | undefined;
   let archive: MessageArchive | undefined;

@@ -8,7 +8,10 @@ import type { Picker } from './step.ts';
 
 const anywhere = (picker: Picker) => picker.inGroup(() => ({}));
 
-/** In one history of seven, links are for any member. That draws no random number, so all other histories stay as they are. */
+/**
+ * In one history of seven, links are for any member. That draws no random number, so all other histories stay as they
+ * are.
+ */
 const linkKind = ({ world }: Picker): { anyMember?: true } => (world.seed % 7 === 4 ? { anyMember: true } : {});
 
 /** A link that any member can honour: the epoch in which it was taken back, and those in which it was used. */
