@@ -82,7 +82,10 @@ function decodeMark(utf8: Uint8Array): Mark | undefined {
 /** The domain-separation tag of rumor ids. */
 const DOMAIN = encoder.encode('hearsay/1 datum');
 
-/** The most topics in the cache `prefixes`, and the most marks for each topic. Our choice: more than is typical. */
+/**
+ * The most topics, and the most marks for each, whose hash prefixes for rumor ids are cached (our choice: more than is
+ * typical).
+ */
 const MAX_KNOWN = 64;
 
 /** A cache of the bytes that precede the payload in the hash input of a rumor's id, by topic and mark. */

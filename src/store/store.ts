@@ -73,7 +73,7 @@ export interface RumorPart {
   readonly position: number;
   readonly length: number;
   /**
-   * The offset of these bytes in the agent's rumor log: the total length of its earlier appends still in the journal.
+   * The offset of an append in the agent's rumor log: the total length of its earlier appends still in the journal.
    */
   readonly offset: number;
   /**

@@ -14,7 +14,7 @@ import type { KnownPerson } from '../core/group-update-types.ts';
 /** One attachment in a message, or in an edit of it. */
 export interface FileUse {
   readonly attachment: Attachment;
-  /** The id of the message. */
+  /** The id of the message that has the attachment. */
   readonly message: string;
   readonly entry: Entry;
 }

@@ -148,7 +148,10 @@ export class KeyAccess {
     return out.length === 0 ? undefined : bytes;
   }
 
-  /** The grants that a new group key must exclude. A link key never had a secret, so its end needs no rotation. */
+  /**
+   * The grants that a new group key must exclude. The key in an invite link was never given the group key, so ending
+   * its grant needs no rotation.
+   */
   get #ended(): readonly EvaluatedGrant[] {
     return this.#grants.filter((grant) => !isLinkKey(grant) && (grant.ends.length > 0 || this.undone.has(grant)));
   }

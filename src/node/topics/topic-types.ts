@@ -86,8 +86,8 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
   /** The peers that receive this node's messages directly. */
   readonly neighbors: readonly PeerId[];
   /**
-   * Sends a message to everybody in the topic, except the readers on this node. Members who come within ten minutes get
-   * it, too. So without a neighbour, this waits up to 10 seconds for the first one.
+   * Sends a message to everybody in the topic, except the subscribers on this node. Members who come within ten minutes
+   * get it, too. If this node has no neighbour, the call waits up to 10 seconds for the first one.
    * @throws HearsayError `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` if `bytes` is not a Uint8Array, `HEARSAY_CLOSED` after
    *   {@link leave}, `HEARSAY_STORE_FAILED`
    * @example

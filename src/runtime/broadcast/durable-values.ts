@@ -42,7 +42,7 @@ export class DurableValues {
   /** For each write in progress, in order: the callbacks that wait for it. */
   readonly #pendingCommits: Done[][] = [];
   /**
-   * The number of the caller's operations, summed over all commits, that wait for the disk. `limits.maxQueuedEvents`
+   * How many of the caller's events, summed over all commits, wait for the disk. `limits.maxQueuedEvents`
    * bounds it.
    */
   #queued = 0;
@@ -77,8 +77,8 @@ export class DurableValues {
 
   /**
    * Admission control: call it before each {@link commit}.
-   * @param count the number of the caller's operations that share the commit. Each counts against
-   *   `limits.maxQueuedEvents`
+   * @param count how many of the caller's events, such as batched `send` calls, the commit will save. Each counts
+   *   against `limits.maxQueuedEvents`
    * @throws HearsayError `HEARSAY_OVERLOADED` if too much waits for the disk, `HEARSAY_CLOSED`
    */
   expectRoom(count: number = 1): void {
@@ -91,7 +91,8 @@ export class DurableValues {
   /**
    * Saves the changes atomically. Callbacks run in the order of the calls, and an error means that none of the changes
    * is on disk.
-   * @param count the number of the caller's operations that share the commit, as given to {@link expectRoom}
+   * @param count how many of the caller's events, such as batched `send` calls, this commit saves. Until it is on disk,
+   *   each counts against `limits.maxQueuedEvents`
    * @param isErasure values overwritten or deleted so far must be purged from the files on disk
    * @throws HearsayError `HEARSAY_TOO_LARGE` beyond `limits.maxSavedBytes`. Then nothing has changed
    */

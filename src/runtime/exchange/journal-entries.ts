@@ -221,7 +221,7 @@ export interface EntryReader {
    * Receives the journal entry of a new rumor.
    * @param at the offset of `record` in the buffer that is being decoded
    * @param reach the hops that the rumor has left at this node
-   * @param source the rumor's sender, encoded as in `RumorTable.source`
+   * @param source the rumor's sender: its column in the rumor table plus 1, or 0 for this node
    * @param stays whether the rumor is never forwarded
    */
   rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;

@@ -172,7 +172,7 @@ export interface Gap {
 
 /**
  * Reads all intact records, and resynchronises after corrupt bytes.
- * @param secret as for {@link encodeRecord}
+ * @param secret the node's private number that masked the headers of the records when they were written
  * @param reader is called for each record, with its offset in `bytes`
  * @returns the end of the last record, and the corrupt ranges before it
  */

@@ -15,7 +15,7 @@ let askedMs = -Infinity;
 
 /**
  * Resolves when there is a link to the peer, at the first address where it answers.
- * @param options as for {@link Links.connect}
+ * @param options the dial options, passed on to {@link Links.connect}
  * @throws HearsayError `HEARSAY_UNREACHABLE` if nothing answers; `HEARSAY_NOT_SUPPORTED` if we can dial none of the
  *   addresses; otherwise the reason, such as `HEARSAY_HANDSHAKE_FAILED`, `HEARSAY_CLOCK_SKEW` or `HEARSAY_REFUSED`
  */
