@@ -120,7 +120,7 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   };
   /**
    * Whether the schema's output depends on the input values `parts`, tested by altering them slightly. Removing them
-   * would miss the dependency if a default happens to equal the value, or if the output depends on the clock.
+   * would not do: the schema may then fill in a default that equals the value, such as the current time.
    */
   const isTransformed = (parts: readonly Part[]): boolean => {
     const again = runWith(parts, ({ given }) => (/^(str|num)/.test(typeof given) ? (given as number) + 1 : given));
