@@ -11,6 +11,7 @@ import { SharedDocument } from './shared-document.ts';
 import { awarenessOf } from './provider-awareness.ts';
 import { OfflineDraft } from './offline-draft.ts';
 import { ProviderEmitter } from './provider-events.ts';
+import { yjsOf } from './yjs-instance.ts';
 
 /** A group with messages of any type. */
 export type AnyGroup = Pick<Group, 'share'>;
@@ -123,7 +124,8 @@ export class HearsayProvider extends ProviderEmitter {
 
   /**
    * Takes the document offline: the others do not see your cursor and your changes, and you do not see theirs. Yours
-   * are saved. They reach the others after {@link connect}, or when the document is opened again.
+   * are saved, unless you are a reader. They reach the others after {@link connect}, or when the document is opened
+   * again.
    */
   disconnect(): void {
     this.#isConnected = false;
@@ -169,7 +171,7 @@ export class HearsayProvider extends ProviderEmitter {
     if (!this.#isConnected) {
       if (!this.#isDestroyed && this.#draft === undefined) {
         this.#leave();
-        this.#draft = new OfflineDraft(this.#group, this.#name, this.doc);
+        this.#draft = new OfflineDraft(this.#group, this.#name, this.doc, yjsOf(this.doc, this.#document.copiesOfYjs));
       }
       this.emit('status', [{ status: 'disconnected', connected: false }]);
       return this.emit('sync', [false]);

@@ -4,6 +4,7 @@
  * saves the document.
  */
 import type * as Y from 'yjs';
+import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Yjs } from './yjs-instance.ts';
 
 export interface ReadOnlyReplicaPort {
@@ -13,9 +14,9 @@ export interface ReadOnlyReplicaPort {
    * set when it applies an update to the app's document.
    */
   readonly origins: ReadonlySet<unknown>;
-  isReader(): boolean;
-  /** Called at the first local edit that is withheld from the group. */
-  withheld(): void;
+  readonly group: Pick<DocumentGroup, 'isReader' | 'warn'>;
+  /** The document's name in the group, for the `not-saved` event at the first edit that is withheld. */
+  readonly name: string;
 }
 
 export class ReadOnlyReplica {
@@ -55,12 +56,15 @@ export class ReadOnlyReplica {
   };
 
   readonly #fromApp = (update: Uint8Array, origin: unknown): void => {
-    const port = this.#port;
-    const { yjs } = port;
-    if (port.origins.has(origin)) return;
+    const { yjs, origins, group, name } = this.#port;
+    if (origins.has(origin)) return;
     const wasBehind = this.isBehind;
-    this.isBehind = port.isReader();
-    if (this.isBehind && !this.#hasWarned) port.withheld();
+    this.isBehind = group.isReader;
+    if (this.isBehind && !this.#hasWarned)
+      group.warn({
+        name: 'not-saved',
+        reason: `you can only read in this group, so your changes of ${name} are neither saved nor sent`,
+      });
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
     // Once the user is no longer a reader, a new edit depends on the edits withheld so far, so those are sent with it.

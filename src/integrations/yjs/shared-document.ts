@@ -194,9 +194,10 @@ export class SharedDocument implements Companion {
     if (attached?.copy?.isBehind === true && summaryOf({ ...attached, doc })[1] !== summaryOf(attached)[1])
       throw this.#group.refusal('reader');
     if (attached !== undefined) return;
-    const draft = this.#group.companions.get(draftKey(doc, this.#name));
-    if (draft !== undefined) return (draft as OfflineDraft).whenSaved();
+    const draft = this.#group.companions.get(draftKey(doc, this.#name)) as OfflineDraft | undefined;
+    if (draft?.isBehind === false) return draft.whenSaved();
     if (summaryOf({ doc, yjs: yjsOf(doc, this.copiesOfYjs) })[1] === this.#left.get(doc)) return;
+    if (draft !== undefined) throw this.#group.refusal('reader');
     throw new HearsayError('HEARSAY_CLOSED', {
       field: 'doc',
       message: 'The document changed after its group or its provider was closed. Open it again, and repeat the change.',
@@ -264,18 +265,11 @@ export class SharedDocument implements Companion {
   /** Swaps in a read-only replica for the app's document before a reader's first edit applies. */
   #guard(attached: Attached): void {
     const [group, { doc, yjs, origins }] = [this.#group, attached];
-    const reason = `you can only read in this group, so your changes of ${this.#name} are neither saved nor sent`;
-    const port = {
-      yjs,
-      origins,
-      isReader: () => group.isReader,
-      withheld: () => group.warn({ name: 'not-saved', reason }),
-    };
     const replace = (): void => {
       const hasJoined = attached.stop !== undefined;
       attached.stop?.();
       attached.unguard?.();
-      const copy = new ReadOnlyReplica(doc, hasJoined, port);
+      const copy = new ReadOnlyReplica(doc, hasJoined, { yjs, origins, group, name: this.#name });
       Object.assign(attached, { doc: copy.doc, copy, unguard: () => copy.stop() });
       if (hasJoined) this.#listen(attached);
     };

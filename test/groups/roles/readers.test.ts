@@ -334,3 +334,38 @@ test("after a promotion, the next change of a former reader's document reaches t
   await done(world, whenSaved(bobs.doc));
   expect(anns.list.toArray()).toEqual(['reader', 'member']);
 });
+
+test("a reader's changes of a disconnected document are neither saved nor sent, unlike those before the demotion", async () => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  const [anns, bobs] = [documentAt(ann), documentAt(bob)];
+  bobs.provider.disconnect();
+  await world.settle();
+  bobs.list.push(['member']);
+  await done(world, whenSaved(bobs.doc));
+  await done(world, ann.trip.setRole(bob.id, 'reader'));
+  bobs.list.push(['reader']);
+  const [saved] = await world.until(Promise.allSettled([whenSaved(bobs.doc)]));
+  await bob.stop();
+  const again = documentAt(await bob.start());
+  await world.settle();
+  expect([anns.list.toArray(), again.list.toArray()]).toEqual([['member'], ['member']]);
+  expect([saved, bob.eventNames]).toMatchObject([{ reason: REFUSED }, ['not-saved']]);
+});
+
+test('withheld changes stay unsaved after a disconnect, until the first change after a promotion', async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  const [anns, bobs] = [documentAt(ann), documentAt(bob)];
+  await world.settle();
+  bobs.list.push(['reader']);
+  bobs.provider.disconnect();
+  await done(world, ann.trip.setRole(bob.id, 'member'));
+  await expect(world.until(whenSaved(bobs.doc))).rejects.toMatchObject(REFUSED);
+  bobs.list.push(['member']);
+  await done(world, whenSaved(bobs.doc));
+  await bob.stop();
+  documentAt(await bob.start());
+  await world.settle();
+  expect(anns.list.toArray()).toEqual(['reader', 'member']);
+});
