@@ -125,10 +125,14 @@ export class GroupListSync {
     this.#wereOpen.clear();
   }
 
-  /** Opens every saved group, whether the app has it open or not. */
-  async openAll(): Promise<readonly OpenedGroup[]> {
+  /**
+   * Opens every saved group, whether the app has it open or not.
+   * @param ids if given, only the groups with these ids
+   */
+  async openAll(ids?: readonly string[]): Promise<readonly OpenedGroup[]> {
     const all: OpenedGroup[] = [];
     for (const [id, [name]] of this.#here) {
+      if (ids?.includes(id) === false) continue;
       const handle = await this.#open(id, name).catch(() => undefined);
       // The group may have been left meanwhile.
       if (this.#port.directory.groups.has(name)) all.push({ name, id, handle });

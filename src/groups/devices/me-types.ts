@@ -106,7 +106,7 @@ export interface Me {
   /**
    * Ends a backup, in all your groups, which get new keys. The file still opens, with what it holds, but gets nothing
    * new. Devices that it made stay if {@link devices} lists them.
-   * @param id from {@link backups}
+   * @param id from {@link backups}, or that of an earlier call, while a group that it reported as `failed` still fails
    * @returns each group in which the backup still works. Only an empty list means success
    * @throws HearsayError `HEARSAY_BAD_BACKUP` for any other id
    */

@@ -133,6 +133,7 @@ export class MyDevices implements OwnDevices {
       map: this.#map,
       groups: this.#groups,
       nameOf: (device) => this.#map.nameOf(device),
+      retrySoon: () => this.#reconcileSoon(),
     });
     this.#friends = new FriendListSync(port, this.#map, () => ({
       inside: this.inside,
@@ -338,7 +339,8 @@ export class MyDevices implements OwnDevices {
   }
 
   /**
-   * Reconciles this device's name, the user's name, the friends and the groups with the device map, once.
+   * Reconciles this device's name, the user's name, the friends and the groups with the device map, once. Also
+   * retries unfinished revocations of backups.
    * @returns `false` if something has failed, or waits for another device
    */
   async #reconcile(): Promise<boolean> {
@@ -351,9 +353,10 @@ export class MyDevices implements OwnDevices {
       [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
     });
     await this.#reconcileName();
-    // A failure to reconcile the friends must not keep the groups from being reconciled.
-    const [friends] = await Promise.allSettled([this.#friends.reconcile()]);
-    return (await this.#groups.reconcile(this.#retries)) && friends.status === 'fulfilled';
+    // A failure with the friends or with a revocation must not keep the groups from being reconciled.
+    const [friends, revoked] = await Promise.allSettled([this.#friends.reconcile(), this.revocation.retry()]);
+    const isDone = friends.status === 'fulfilled' && revoked.status === 'fulfilled' && revoked.value;
+    return (await this.#groups.reconcile(this.#retries)) && isDone;
   }
 
   /**

@@ -17,6 +17,8 @@ export interface RevocationPort {
   readonly map: DeviceMap;
   readonly groups: GroupListSync;
   nameOf(device: PeerId): string | undefined;
+  /** Requests calls of {@link Revocation.retry}, with backoff, until one succeeds. */
+  retrySoon(): void;
 }
 
 /**
@@ -30,6 +32,24 @@ interface BackupEntry {
   readonly grants?: BackupGrants;
 }
 
+/** The identifiers by which a backup is found in a group's membership log. */
+interface KnownGrants {
+  readonly grants: BackupGrants | undefined;
+  /** The backup's spare key, which is known once the backup has been restored. */
+  readonly key: PeerId | undefined;
+}
+
+/** The write-ahead intent of a backup's revocation. It is saved on this device, and not replicated. */
+interface Unfinished {
+  /** The device that made the backup. */
+  readonly by: PeerId;
+  /** The ids of the groups in which the backup has yet to be revoked. */
+  readonly groups: readonly string[];
+}
+
+/** The key prefix of each {@link Unfinished} in the device group's saved values. The backup's id follows it. */
+const REVOKING = 'revoking/';
+
 /**
  * The most backups of one device whose grants stay listed in the device map (our choice: each takes 70 bytes for each
  * group).
@@ -38,6 +58,8 @@ const MAX_DETAILED = 32;
 
 export class Revocation {
   readonly #port: RevocationPort;
+  /** The ids of the backups for which a call of `revoke` is running. `retry` skips them. */
+  readonly #inCall = new Set<string>();
 
   constructor(port: RevocationPort) {
     this.#port = port;
@@ -109,40 +131,101 @@ export class Revocation {
   }
 
   /**
-   * Revokes a backup in all of the user's groups, for `node.me.revoke`.
+   * Revokes a backup in all of the user's groups, for `node.me.revoke`. The call may be repeated while a group has
+   * failed.
    * @returns the groups in which it still works
    */
   async revoke(id: string): Promise<readonly StillThere[]> {
     const { handle, groups } = this.#port;
-    const maker = this.backups.find((backup) => backup.id === id)?.by;
+    const maker = this.#makerOf(id) ?? this.#unfinished.get(id)?.by;
     if (maker === undefined)
       throw new HearsayError('HEARSAY_BAD_BACKUP', {
         field: 'id',
         message: 'You have no backup with this id that still works. `me.backups` lists those that do.',
         value: id,
       });
-    const key = handle.shell!.members.grants.find((grant) => grant.id === id)?.device;
-    const { grants } = this.#entries.get(id) ?? {};
+    const backup = this.#grantsOf(id);
     const [all, elsewhere] = [await groups.openAll(), groups.elsewhere(maker)];
-    await Promise.all(
-      [handle, ...all.flatMap((one) => one.handle ?? [])].map(async (group) =>
-        (await group.departures()).unheard([], true),
-      ),
-    );
-    await handle.command((core) => (key === undefined ? core.membership.revoke(id) : core.remove([key])));
-    const results = await Promise.all(all.map((group) => this.#revokeIn(group, grants, key)));
-    return [...results.flat(), ...elsewhere.map(({ name }) => stillThere(name, 'not-in-group', []))];
+    await catchUpWithOnline([{ handle }, ...all]);
+    const intent: Unfinished = { by: maker, groups: all.map((group) => group.id) };
+    this.#inCall.add(id);
+    try {
+      await handle.command((core) => {
+        const { key } = backup;
+        if (this.#makerOf(id) !== undefined || !this.#unfinished.has(id)) {
+          if (key === undefined) core.membership.revoke(id);
+          else core.remove([key]);
+        }
+        // Save the intent in the same commit: a full disk or a crash may prevent any later write. If the backup still
+        // works, the device group has refused.
+        if (this.#makerOf(id) === undefined) core.save({ [REVOKING + id]: intent });
+      });
+      const results = await this.#finish(id, intent, all, backup);
+      return [...results.flat(), ...elsewhere.map(({ name }) => stillThere(name, 'not-in-group', []))];
+    } finally {
+      this.#inCall.delete(id);
+      if (this.#unfinished.has(id)) this.#port.retrySoon();
+    }
   }
 
   /**
-   * Revokes a backup in one group.
-   * @param key the backup's spare key, which is known once the backup has been restored
+   * Revokes backups in the groups where an earlier attempt failed, or was cut short by a crash.
+   * @returns `false` if another retry is needed
    */
-  async #revokeIn(
-    opened: OpenedGroup,
-    grants: BackupGrants | undefined,
-    key: PeerId | undefined,
-  ): Promise<StillThere[]> {
+  async retry(): Promise<boolean> {
+    const due = (): readonly [string, Unfinished][] => [...this.#unfinished].filter(([id]) => !this.#inCall.has(id));
+    for (const [id, intent] of due()) {
+      const opened = await this.#port.groups.openAll(intent.groups);
+      await catchUpWithOnline(opened);
+      const results = await this.#finish(id, intent, opened, this.#grantsOf(id));
+      // No caller waits for a retry, so a group that refuses for good reports that as an event.
+      for (const [i, [still]] of results.entries())
+        if (still !== undefined && still.reason !== 'failed')
+          opened[i]!.handle?.warn({
+            name: 'lost-device',
+            reason: `a backup that you revoked still works in this group: ${still.reason}`,
+          });
+    }
+    return due().length === 0;
+  }
+
+  /** The revocations that this device has yet to apply to some groups, by the backup's id. */
+  get #unfinished(): ReadonlyMap<string, Unfinished> {
+    const saved = Object.entries(this.#port.handle.saved(REVOKING));
+    return new Map(saved.map(([key, intent]) => [key.slice(REVOKING.length), intent as Unfinished]));
+  }
+
+  /** The device that made a backup, or `undefined` if no such backup works. */
+  #makerOf(id: string): PeerId | undefined {
+    return this.backups.find((backup) => backup.id === id)?.by;
+  }
+
+  #grantsOf(id: string): KnownGrants {
+    const key = this.#port.handle.shell!.members.grants.find((grant) => grant.id === id)?.device;
+    return { key, grants: this.#entries.get(id)?.grants };
+  }
+
+  /**
+   * Revokes a backup in these groups, and narrows the saved intent to those that failed.
+   * @returns the result for each group, in their order
+   */
+  async #finish(
+    id: string,
+    intent: Unfinished,
+    opened: readonly OpenedGroup[],
+    backup: KnownGrants,
+  ): Promise<readonly StillThere[][]> {
+    const results = await Promise.all(opened.map((group) => this.#revokeIn(group, backup)));
+    const groups = opened.flatMap((group, i) => (results[i]![0]?.reason === 'failed' ? group.id : []));
+    const rest = groups.length === 0 ? undefined : { ...intent, groups };
+    // If this write fails, the whole intent stays. Its retry at worst rotates a key once more.
+    if (rest?.groups.length !== intent.groups.length)
+      await this.#port.handle.command((core) => core.save({ [REVOKING + id]: rest })).catch(() => undefined);
+    return results;
+  }
+
+  /** Revokes a backup in one group. */
+  async #revokeIn(opened: OpenedGroup, { grants, key }: KnownGrants): Promise<StillThere[]> {
     const { name, id, handle } = opened;
     if (handle === undefined) return [stillThere(name, 'failed', [])];
     const { members } = handle.shell!;
@@ -235,6 +318,12 @@ export class Revocation {
       value: silent.map(({ group }) => group.name),
     });
   }
+}
+
+/** Catches up with the online members of each open group, who may know that a backup was restored. */
+function catchUpWithOnline(groups: readonly Pick<OpenedGroup, 'handle'>[]): Promise<unknown> {
+  const open = groups.flatMap(({ handle }) => handle ?? []);
+  return Promise.all(open.map(async (group) => (await group.departures()).unheard([], true)));
 }
 
 function stillThere(group: string, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {

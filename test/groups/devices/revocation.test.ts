@@ -1,8 +1,12 @@
 /** `me.remove` and `me.revoke` end access everywhere, or say where they could not. */
-import { expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { implementationOf } from '../../../src/base/util/facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import { RunningGroups } from '../../../src/groups/lifecycle/running-groups.ts';
 import { Timed } from '../support/timed.ts';
+import type { Device } from '../support/timed.ts';
+
+afterEach(() => void jest.restoreAllMocks());
 
 test('a group that the app has closed is covered', async () => {
   const world = new Timed();
@@ -249,4 +253,66 @@ test('revoking a backup also rotates the key of a group that is newer than the b
   expect(shell!.members.secrets).toEqual([]);
   expect(await world.until(node.me.revoke(node.me.backups[0]!.id))).toEqual([]);
   expect(shell!.members.secrets).toHaveLength(1);
+});
+
+const secretsAt = ({ trip }: Device): readonly string[] =>
+  (implementationOf(trip) as GroupHandle).shell!.members.secrets;
+
+/** Ann revokes her unused backup while her group cannot be written or opened. Restoring the mocks ends the fault. */
+async function failedRevocation(world: Timed, fault: 'written' | 'opened') {
+  const [bob, ann] = await world.group('Bob', 'Ann');
+  const backup = await ann.node.me.backup();
+  await world.settle();
+  const { id } = ann.node.me.backups[0]!;
+  const handle = implementationOf(ann.trip) as GroupHandle;
+  if (fault === 'opened') jest.spyOn(RunningGroups.prototype, 'openForFriends').mockRejectedValue(new Error('I/O'));
+  else {
+    // The disk fills up right after the device group has saved the revocation.
+    const batch = ann.store.batch.bind(ann.store) as (...args: unknown[]) => Promise<void>;
+    const before = secretsAt(ann).join();
+    let isFull = false;
+    jest.spyOn(ann.store, 'batch').mockImplementation(((...args: unknown[]) => {
+      isFull ||= handle.shell!.members.secrets.join() !== before;
+      return isFull ? Promise.reject(new Error('full')) : batch(...args);
+    }) as never);
+  }
+  expect(await world.until(ann.node.me.revoke(id))).toMatchObject([{ group: 'trip', reason: 'failed' }]);
+  await world.settle();
+  expect(secretsAt(bob)).toEqual([]);
+  return { ann, bob, backup, id };
+}
+
+test.each([
+  { fault: 'written', restarts: false },
+  { fault: 'written', restarts: true },
+  { fault: 'opened', restarts: false },
+] as const)(
+  'a revocation is retried in a group that could not be $fault (restart: $restarts)',
+  async ({ fault, restarts }) => {
+    const world = new Timed();
+    const { ann, bob, backup } = await failedRevocation(world, fault);
+    if (restarts) await ann.stop();
+    jest.restoreAllMocks();
+    if (restarts) await ann.start();
+    await world.settle(120_000);
+    const rotated = secretsAt(bob);
+    expect(rotated).toHaveLength(1);
+    await ann.stop();
+    await ann.start();
+    await bob.say('after');
+    expect(secretsAt(bob)).toEqual(rotated);
+    const restored = await world.device('Ann', { backup });
+    await world.settle();
+    expect([restored.texts, restored.eventNames]).toEqual([[], ['removed']]);
+  },
+);
+
+test('revoking a backup again retries the groups that failed, until none is left', async () => {
+  const world = new Timed();
+  const { ann, id } = await failedRevocation(world, 'opened');
+  expect(await world.until(ann.node.me.revoke(id))).toMatchObject([{ group: 'trip', reason: 'failed' }]);
+  jest.restoreAllMocks();
+  expect(await world.until(ann.node.me.revoke(id))).toEqual([]);
+  expect(secretsAt(ann)).toHaveLength(1);
+  await expect(ann.node.me.revoke(id)).rejects.toMatchObject({ code: 'HEARSAY_BAD_BACKUP' });
 });
