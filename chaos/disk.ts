@@ -10,7 +10,7 @@ import * as z from 'zod';
 import { HearsayError } from '../src/base/errors.ts';
 import { defineMarks } from '../src/marks/define-marks.ts';
 import type { Marks } from '../src/marks/define-marks.ts';
-import type { GossipApp } from '../src/node/app.ts';
+import type { GossipApp } from '../src/node/app-handle.ts';
 import { createNode } from '../src/node/create-node.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { withGossip } from '../src/wrapper/with-gossip.ts';

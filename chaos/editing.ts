@@ -3,7 +3,7 @@
  * breaks nothing.
  */
 import type * as Y from 'yjs';
-import type { Group } from '../src/groups/group.ts';
+import type { Group } from '../src/groups/group-types.ts';
 import { seededRandom } from '../src/base/random.ts';
 import type { Random } from '../src/base/random.ts';
 import { openDoc, whenSaved } from '../src/integrations/yjs/index.ts';

@@ -3,7 +3,7 @@
  * resolved.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import type { Group } from '../src/groups/group.ts';
+import type { Group } from '../src/groups/group-types.ts';
 import { hear } from './numbers.ts';
 import type { Heard, NodeState } from './numbers.ts';
 

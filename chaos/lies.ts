@@ -3,7 +3,7 @@
  * must have every message that the other has, once, and nothing that nobody wrote.
  */
 import { filter, firstValueFrom, merge, timeout } from 'rxjs';
-import type { Group } from '../src/groups/group.ts';
+import type { Group } from '../src/groups/group-types.ts';
 import { KEEPER } from '../src/groups/keepers/server/wire.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { startNode } from '../src/node/node.ts';

@@ -3,7 +3,7 @@
  * dialled, and a fifth node carries all their links, until they move to direct connections. Cutting one takes its link
  * back to the relay. Nodes can also lose power, and with it everything that their store has not synced.
  */
-import type { App } from '../src/node/app.ts';
+import type { App } from '../src/node/app-handle.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { startNode } from '../src/node/node.ts';
 import { seededRandom } from '../src/base/random.ts';

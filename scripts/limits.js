@@ -23,12 +23,14 @@ const ELSEWHERE = {
     'Ids of live messages in RAM, whatever `retention` says': 'runtime/broadcast/flooder.ts MAX_MESSAGES',
     'Messages that a device repairs after it ran on an old copy of its directory':
       'groups/messages/fork-repair.ts MAX_COMPARED',
-    'Schemas that look alike and share one object of a group': 'groups/api/schema-facades.ts MAX_SCHEMAS',
+    'Schemas that look alike and share one object of a group':
+      'groups/api/schema-validating-group-views.ts MAX_SCHEMAS',
     'Groups that were left offline, and whose goodbye waits':
       'groups/invites/group-registry-agent.ts MAX_PENDING_LEAVES',
     'Groups that were left, and whose goodbye a device remembers': 'groups/invites/group-registry-agent.ts MAX_PASTS',
     'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
-    'One value in a document. A larger one stays on its device.': 'integrations/yjs/shared-document.ts MAX_VALUE_BYTES',
+    'One value in a document. A larger one stays on its device.':
+      'integrations/yjs/document-replica.ts MAX_VALUE_BYTES',
     'One difference of a `Replica`': 'groups/sync/built-in-replicas.ts MAX_PACKED_BYTES',
   },
   'Groups with roles': {
@@ -80,7 +82,7 @@ const ELSEWHERE = {
     'The name of a person, a group, a topic, an agent, a mark or a label': 'marks/name-validation.ts MAX_NAME_BYTES',
     'Labels of one friend': 'pals/core/labels.ts MAX_LISTS_PER_PAL',
     'Levels of nesting in data. A message in a group has one less, and a status two less.':
-      'marks/payload-format.ts MAX_DEPTH',
+      'marks/payload-cbor-constants.ts MAX_DEPTH',
     'Values of one depth that are tested one by one for whether a schema needs them':
       'marks/strip-undeclared-fields.ts MAX_SINGLY',
   },
@@ -125,16 +127,18 @@ const ELSEWHERE = {
     'Messages of one app in RAM': 'runtime/host/rumors/agent-rumors.ts MAX_BYTES',
     'Messages of one app that wait for the disk. A peer that sends more loses its link.':
       'runtime/exchange/rumor-log.ts MAX_UNWRITTEN_BYTES',
-    'Flow-control window: messages that a subscriber may leave unacknowledged': 'runtime/exchange/peer.ts WINDOW',
-    'That window, including the messages that the subscriber requested': 'runtime/exchange/peer.ts MAX_IN_FLIGHT',
+    'Flow-control window: messages that a subscriber may leave unacknowledged':
+      'runtime/exchange/peer-cursor-and-windows.ts WINDOW',
+    'That window, including the messages that the subscriber requested':
+      'runtime/exchange/peer-cursor-and-windows.ts MAX_IN_FLIGHT',
     'Offered messages that an app is missing. Past it, the peer that offered most loses its link.':
       'runtime/exchange/wanted-rumors.ts MAX_WANTED',
     'New messages from which an app writes a checkpoint when it starts or closes':
       'runtime/host/rumors/agent-rumors.ts CHECKPOINT_AT_REST',
-    'Calls of an object between two snapshots': 'wrapper/object/replica.ts SNAPSHOT_EVERY',
-    'Newest calls that a snapshot leaves out': 'wrapper/object/replica.ts SNAPSHOT_LAG',
-    'Calls that a start must replay to save the state after them': 'wrapper/object/replica.ts TIP_AFTER',
-    'Largest state that a start saves': 'wrapper/object/replica.ts MAX_TIP_BYTES',
+    'Calls of an object between two snapshots': 'wrapper/object/rollback-replay-object.ts SNAPSHOT_EVERY',
+    'Newest calls that a snapshot leaves out': 'wrapper/object/rollback-replay-object.ts SNAPSHOT_LAG',
+    'Calls that a start must replay to save the state after them': 'wrapper/object/rollback-replay-object.ts TIP_AFTER',
+    'Largest state that a start saves': 'wrapper/object/rollback-replay-object.ts MAX_TIP_BYTES',
   },
   Keepers: {
     'Everything that a keeper stores. Past it, the person who takes most loses the oldest files, then the oldest messages.':
@@ -179,7 +183,7 @@ const ELSEWHERE = {
     'Time between two purges, after that': 'store/purge/purger.ts PURGE_INTERVAL_MS',
     'Commands that are connected to a node at once': 'node/control/server.ts MAX_CONNECTIONS',
     'One request of a command': 'node/control/socket-path.ts MAX_REQUEST_BYTES',
-    'Characters of a line on standard input': 'tools/cli/text-input.ts MAX_LINE_CHARACTERS',
+    'Characters of a line on standard input': 'tools/cli/input-text-decoding.ts MAX_LINE_CHARACTERS',
     'Characters that are read for the six words of a backup': 'tools/cli/commands/backup.ts MAX_TYPED',
     'The latest files that `/save` knows': 'tools/cli/chat/received-files.ts MAX_FILES',
     'A graph file of `hearsay sim`': 'tools/cli/commands/sim.ts MAX_GRAPH_BYTES',

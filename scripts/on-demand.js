@@ -13,7 +13,11 @@ const GROUPS = 'src/groups/group-chunk.ts';
 /** Only groups use it, so it shares their chunk. */
 const TOPICS = 'src/runtime/broadcast/broadcast-chunk.ts';
 /** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
-export const WITH_NODE = ['src/base/util/alarm.ts', 'src/runtime/exchange/wire.ts', 'src/marks/rumor-format.ts'];
+export const WITH_NODE = [
+  'src/base/util/alarm.ts',
+  'src/runtime/exchange/rumor-frame-format.ts',
+  'src/marks/rumor-format.ts',
+];
 
 /**
  * @param {'.ts' | '.js'} extension of the files that get the lines

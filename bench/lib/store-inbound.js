@@ -16,11 +16,15 @@ import { nowMs } from './message.js';
 const built = (/** @type {string} */ path) => import(new URL(`../../dist/${path}.js`, import.meta.url).href);
 // The package exports none of these.
 const { fact } = /** @type {typeof import('../../src/base/agent.ts')} */ (await built('base/agent'));
-const { encodePayload } = /** @type {typeof import('../../src/marks/payload.ts')} */ (await built('marks/payload'));
+const { encodePayload } = /** @type {typeof import('../../src/marks/payload-cbor-codec.ts')} */ (
+  await built('marks/payload-cbor-codec')
+);
 const { systemClock } = /** @type {typeof import('../../src/base/clock.ts')} */ (await built('base/clock'));
 const { DEFAULT_NODE_LIMITS } = /** @type {typeof import('../../src/base/limits.ts')} */ (await built('base/limits'));
 const { ACK, RumorFrameReader, RumorFrameWriter, ID_AT, recordOf } =
-  /** @type {typeof import('../../src/runtime/exchange/wire.ts')} */ (await built('runtime/exchange/wire'));
+  /** @type {typeof import('../../src/runtime/exchange/rumor-frame-format.ts')} */ (
+    await built('runtime/exchange/rumor-frame-format')
+  );
 const { HALF_ID_BYTES } = /** @type {typeof import('../../src/base/ids.ts')} */ (await built('base/ids'));
 const { Host } = /** @type {typeof import('../../src/runtime/host/host.ts')} */ (await built('runtime/host/host'));
 const { decodeMessage, encodeMessage } = /** @type {typeof import('../../src/network/peers/wire/messages.ts')} */ (

@@ -1,19 +1,19 @@
 /**
  * The versions of the group protocol, behind one interface. A group's credentials choose the version, and other files
- * ask for a capability, not for a number. `credentials.ts` derives each version's names and signature contexts,
+ * ask for a capability, not for a number. `group-credentials.ts` derives each version's names and signature contexts,
  * and compares versions for the code that runs before any group has loaded.
  */
 import type { PeerId } from '../base/ids.ts';
 import { lazily } from '../base/util/lazy-import.ts';
-import type { GroupCredentials } from './keys/credentials.ts';
+import type { GroupCredentials } from './keys/group-credentials.ts';
 import type * as EarlierRules from './membership/legacy-rules-chunk.ts';
 import { DETACHED_MESSAGES } from './messages/erasure/detached-content-format.ts';
 import { Eraser } from './messages/erasure/eraser.ts';
 import type { EraserPort } from './messages/erasure/eraser.ts';
 import type { MembershipLog } from './membership/membership-log.ts';
 import { V3MembershipLog } from './membership/v3/v3-membership-log.ts';
-import { ROLE_SUPPORT } from './roles/v3-role-support.ts';
-import type { RoleSupport } from './roles/v3-role-support.ts';
+import { ROLE_SUPPORT } from './roles/v3-roles-implementation.ts';
+import type { RolesImplementation } from './roles/v3-roles-implementation.ts';
 import { COUNTED_MESSAGES, TIMED_MESSAGES } from './messages/wire.ts';
 import type { MessageCodec } from './messages/wire.ts';
 
@@ -25,7 +25,7 @@ export interface GroupProtocol {
    */
   readonly load: (() => Promise<void>) | undefined;
   /** The code for roles, if this version has them. */
-  readonly roles?: RoleSupport;
+  readonly roles?: RolesImplementation;
   /** Makes an empty membership log with this version's rules. Call {@link load} before. */
   membership(our: PeerId, creator: PeerId): MembershipLog;
   /** The format of stored messages. */

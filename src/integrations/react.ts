@@ -3,7 +3,7 @@ import { useCallback, useEffect, useReducer, useRef, useState, useSyncExternalSt
 import type { Observable } from 'rxjs';
 import { expectFunction, expectMethods } from '../base/argument-checks.ts';
 import type { Attachment } from '../groups/files/attachment.ts';
-import type { Group, Message, Person } from '../groups/group.ts';
+import type { Group, Message, Person } from '../groups/group-types.ts';
 
 /**
  * Reads from an app, or from the object that it wraps. The component renders again whenever the app has handled events.

@@ -3,9 +3,9 @@
  * never throws, and never allocates for a length that the input does not back. Every payload that it accepts encodes to
  * the same bytes again.
  */
-import { TextCache } from './text-cache.ts';
+import { Utf8DecodeCache } from './utf8-decode-cache.ts';
 import { fromHalf, HALF_NAN, toHalf } from './payload-float.ts';
-import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-format.ts';
+import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-cbor-constants.ts';
 
 /** Why bytes are not a payload. These strings are stable between releases, so metrics can count them. */
 export type PayloadReason =
@@ -72,7 +72,7 @@ const SHORT_TEXT_BYTES = 32;
 const SHORT_BYTES = 32;
 
 /** A cache of decoded CBOR map keys, since an app's objects repeat the same few field names. */
-const keys = /* @__PURE__ */ new TextCache(decodeText);
+const keys = /* @__PURE__ */ new Utf8DecodeCache(decodeText);
 
 /**
  * The least argument of a CBOR head (an integer or a length) that needs 1, 2, 4 or 8 extra bytes. A smaller argument in

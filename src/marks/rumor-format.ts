@@ -12,7 +12,7 @@ import { HearsayError } from '../base/errors.ts';
 import { uncheckedRumorId } from '../base/ids.ts';
 import type { RumorId } from '../base/ids.ts';
 import { keepNewest } from '../base/util/fifo-eviction.ts';
-import { TextCache } from './text-cache.ts';
+import { Utf8DecodeCache } from './utf8-decode-cache.ts';
 import { isMark, isName, MAX_NAME_BYTES } from './name-validation.ts';
 
 /** The values of a rumor's first byte, its format version, that this release can read. */
@@ -26,7 +26,7 @@ const encoder = new TextEncoder();
  * string.
  */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-const known = new TextCache(decodeMark);
+const known = new Utf8DecodeCache(decodeMark);
 
 /** A parsed rumor. `payload` is a view of `bytes`; neither may be modified. */
 export interface WireRumor {

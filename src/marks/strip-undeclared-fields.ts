@@ -11,7 +11,7 @@ import { compareOutputs } from './compare-schema-outputs.ts';
 import type { Comparison } from './compare-schema-outputs.ts';
 import { oneLine } from './name-validation.ts';
 import { isPlain } from './payload-encode.ts';
-import { MAX_DEPTH } from './payload-format.ts';
+import { MAX_DEPTH } from './payload-cbor-constants.ts';
 import { validate } from './schema-validation.ts';
 import type { Schema } from './schema-validation.ts';
 

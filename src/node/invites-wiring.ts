@@ -2,7 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { Invites } from '../pals/invites.ts';
-import type { PalsPort } from '../pals/pals-port.ts';
+import type { PalsCommandPort } from '../pals/pals-command-port.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { Identity } from '../transport/identity.ts';
 
@@ -11,7 +11,7 @@ import type { Identity } from '../transport/identity.ts';
  * @param name returns the user's current name
  */
 export function createInvites(
-  pals: PalsPort,
+  pals: PalsCommandPort,
   peers: NetworkLayer,
   identity: Identity,
   clock: Clock,

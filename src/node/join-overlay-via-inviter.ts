@@ -4,12 +4,12 @@
  * who admitted it.
  */
 import type { Observable } from 'rxjs';
-import { topicOf as topicOfGroup } from '../groups/keys/credentials.ts';
+import { topicOf as topicOfGroup } from '../groups/keys/group-credentials.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
-import { topicOf } from '../runtime/host/open-broadcasts.ts';
+import { topicOf } from '../runtime/host/broadcast-registry.ts';
 import type { NodeEvent } from '../network/peers/node-events.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import type { RunningApp } from './app.ts';
+import type { RunningApp } from './app-handle.ts';
 
 /**
  * Maintains links to the member who admitted this device and to the inviter, and joins the overlay through them

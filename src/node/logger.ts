@@ -9,7 +9,7 @@ import type { Rumor } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
 import { HearsayError } from '../base/errors.ts';
 import type { NodeEvent } from '../network/peers/node-events.ts';
-import type { RunningApp } from './app.ts';
+import type { RunningApp } from './app-handle.ts';
 
 export type LogFields = Readonly<Record<string, string | number | boolean>>;
 

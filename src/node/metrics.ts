@@ -2,7 +2,7 @@
 import type { NodeMetrics } from '../base/metrics.ts';
 import type { NodeEvent, NodeEvents } from '../network/peers/node-events.ts';
 import type { NetworkLayer } from '../network/peers/network-layer.ts';
-import type { RunningApp } from './app.ts';
+import type { RunningApp } from './app-handle.ts';
 
 export function metricsOf(
   peers: NetworkLayer,

@@ -1,6 +1,6 @@
 /** The arguments of `node.run`, and their checks. */
 import { expect, HearsayError } from '../base/errors.ts';
-import type { Group } from '../groups/group.ts';
+import type { Group } from '../groups/group-types.ts';
 
 /** The options of `node.run`. Any other is refused. */
 export interface RunOptions {

@@ -3,8 +3,8 @@
  *
  *     hearsay:invite?v=1&i=<base64url of an Ed25519 signature of 64 bytes and the body>
  *
- * The body is canonical CBOR (marks/payload.ts) with addresses, expiresMs, inviter (the public key), token, and
- * optionally the inviter's name. From link version 2 on, it also states the link's purpose. Nodes that read only
+ * The body is canonical CBOR (marks/payload-cbor-codec.ts) with addresses, expiresMs, inviter (the public key), token,
+ * and optionally the inviter's name. From link version 2 on, it also states the link's purpose. Nodes that read only
  * version 1 tell their users to update, without using up the link. Base64url has only letters, digits, `-` and `_`, so
  * chat programs do not break the link. Anybody who reads the link can redeem it, so it is a secret until used.
  */
@@ -14,8 +14,8 @@ import { HearsayError } from '../base/errors.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import type { PeerId } from '../base/ids.ts';
 import { isPersonName } from '../marks/name-validation.ts';
-import { decodePayload, encodePayload } from '../marks/payload.ts';
-import { orElse } from '../base/util/zod-fallback.ts';
+import { decodePayload, encodePayload } from '../marks/payload-cbor-codec.ts';
+import { orElse } from '../base/util/zod-fallback-value.ts';
 import { isAddress, isDialable, parseAddress } from '../transport/address/address.ts';
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';

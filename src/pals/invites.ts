@@ -16,8 +16,8 @@ import type { SavedInvite, InviteFilter } from './invite-table.ts';
 import type { InviteContent, InvitePurpose } from './invite-link.ts';
 import { TOKEN_BYTES } from './messages.ts';
 import type { PalsCommand, RedeemAnswer } from './messages.ts';
-import { commandPals } from './pals-port.ts';
-import type { PalsPort } from './pals-port.ts';
+import { commandPals } from './pals-command-port.ts';
+import type { PalsCommandPort } from './pals-command-port.ts';
 
 /** The parts of the node that invites need. */
 export interface InvitePort {
@@ -63,7 +63,7 @@ export interface InviteOptions {
 }
 
 export class Invites {
-  readonly #app: PalsPort;
+  readonly #app: PalsCommandPort;
   readonly port: InvitePort;
   readonly #limits: NodeLimits;
   /**
@@ -74,7 +74,7 @@ export class Invites {
   /** A hook for groups: whether the user has lost the right to invite people to a group. */
   isBarred: ((group: string) => boolean) | undefined;
 
-  constructor(app: PalsPort, port: InvitePort, limits: NodeLimits) {
+  constructor(app: PalsCommandPort, port: InvitePort, limits: NodeLimits) {
     this.#app = app;
     this.port = port;
     this.#limits = limits;

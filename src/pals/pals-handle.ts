@@ -8,7 +8,7 @@ import { MAX_NAME_BYTES } from '../marks/name-validation.ts';
 import { badList } from './core/labels.ts';
 import type { PalsEvent } from './core/types.ts';
 import type { InviteOptions, Invites } from './invites.ts';
-import type { PalsPort } from './pals-port.ts';
+import type { PalsCommandPort } from './pals-command-port.ts';
 
 /** A friend: one person, with all their devices. */
 export interface Friend {
@@ -67,12 +67,12 @@ export class PalsHandle {
    * @example node.pals.changes$.subscribe(({ type, peer }) => console.log(type, peer));
    */
   readonly changes$: Observable<PalsEvent>;
-  readonly #app: PalsPort;
+  readonly #app: PalsCommandPort;
   readonly #invites: Invites;
   readonly #known: PeopleLookup;
   readonly #labelled = new Subject<void>();
 
-  constructor(app: PalsPort, invites: Invites, known: PeopleLookup = NO_LOOKUP) {
+  constructor(app: PalsCommandPort, invites: Invites, known: PeopleLookup = NO_LOOKUP) {
     this.#app = app;
     this.#invites = invites;
     this.#known = known;

@@ -16,7 +16,7 @@ export interface BatchPort {
   readonly numbers: AgentNumbers;
   /** Adds packed id records to the seen-set in RAM. */
   remembered(records: Uint8Array): void;
-  /** A 16-bit hash of the peer that sent a rumor, for fair eviction in the seen-set. See seen/source-tags.ts. */
+  /** A 16-bit hash of the peer that sent a rumor, for fair eviction in the seen-set. See seen/sender-hash-tags.ts. */
   tagOf(peer: PeerId | undefined): number;
 }
 

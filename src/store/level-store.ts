@@ -43,11 +43,11 @@ import { DiskSpaceReclaimer } from './database/disk-space-reclaimer.ts';
 import { SeenLog } from './seen-log/seen-log.ts';
 import { BatchPositions } from './seen-log/batch-positions.ts';
 import type { Purger } from './purge/purger.ts';
-import { randomHashKey } from './seen/hash-key.ts';
+import { randomHashKey } from './seen/random-hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';
 import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/id-record.ts';
 import { SeenSet } from './seen/seen-set.ts';
-import { SourceTags } from './seen/source-tags.ts';
+import { SenderHashTags } from './seen/sender-hash-tags.ts';
 import type { EventChanges, CommitCallback, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
 
 /**
@@ -69,7 +69,7 @@ export class LevelStore implements Store {
   emptied: () => void = () => undefined;
   readonly #database: OpenedDatabase;
   readonly #isSynced: boolean;
-  readonly #sources: SourceTags;
+  readonly #sources: SenderHashTags;
   readonly #seen: SeenSet;
   readonly #numbers: AgentNumbers = new AgentNumbers();
   readonly #states: PreloadedStates = new PreloadedStates(this.#numbers);
@@ -115,7 +115,7 @@ export class LevelStore implements Store {
     this.incarnation = database.incarnation;
     this.#database = database;
     this.#isSynced = isSynced;
-    this.#sources = new SourceTags(sourcesSecret);
+    this.#sources = new SenderHashTags(sourcesSecret);
     this.#seen = new SeenSet(limits.maxSeen, randomHashKey(), compactionState?.ids ?? 0);
     this.#sequence = new BatchPositions(now);
     this.#space = new DiskSpaceReclaimer(db, logKey(LOG_START));

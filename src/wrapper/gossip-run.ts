@@ -19,11 +19,11 @@ import type { GossipConfig } from './config.ts';
 import { FORBIDDEN } from './core/hear-tell-enforcement.ts';
 import { GossipCore } from './core/core.ts';
 import type { Input, NeighborChange, PalChange, PalsList } from './core/inputs-and-effects.ts';
-import { REJECTED } from './core/rumor-policy.ts';
+import { REJECTED } from './core/rumor-routing-decisions.ts';
 import { COUNTED, hostEffect } from './effects/host-effects.ts';
 import { innerBowl } from './effects/inner-bowl.ts';
-import { mapEffects } from './effects/map-effects.ts';
-import type { Transform } from './effects/map-effects.ts';
+import { mapEffects } from './effects/transform-handler-effects.ts';
+import type { Transform } from './effects/transform-handler-effects.ts';
 import { isPublication, routeEffects, publication } from './effects/route-effects.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
 import type { Body, ShownData } from './rumor/decode-body.ts';
@@ -33,7 +33,7 @@ import { GOSSIP_RUMOR } from './rumor/passed-rumor.ts';
 import { ConfigChoices } from './saved/cross-device-config.ts';
 import { readHeld } from './saved/held-rumor-format.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';
-import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/state-queries.ts';
+import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from './saved/peek-paths.ts';
 import { readEntry, readQuarantine } from './saved/quarantine-entries.ts';
 import {
   CONFIG_KEY,

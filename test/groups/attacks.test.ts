@@ -2,8 +2,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { BURST, EphemeralLimiter } from '../../src/groups/presence/ephemeral-limiter.ts';
 import { concat } from '../../src/base/util/concat.ts';
-import { contextOf } from '../../src/groups/keys/credentials.ts';
-import type { GroupCredentials } from '../../src/groups/keys/credentials.ts';
+import { contextOf } from '../../src/groups/keys/group-credentials.ts';
+import type { GroupCredentials } from '../../src/groups/keys/group-credentials.ts';
 import * as earlierRules from '../../src/groups/membership/legacy-rules-chunk.ts';
 import { provideLegacyRules } from '../../src/groups/protocol-versions.ts';
 import { GroupCore } from '../../src/groups/core/group-core.ts';
@@ -12,7 +12,7 @@ import { Keyring, linkTo, newSecret, signed } from '../../src/groups/keys/group-
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
-import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { Friends, history } from './support/friends.ts';

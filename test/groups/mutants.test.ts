@@ -31,7 +31,7 @@ function isSound(run: typeof simulate, seed: string): boolean {
 test.each<Mutation & { readonly without: string }>([
   {
     without: 'that a message which got lost is asked for',
-    file: 'presence/heartbeat-tracker.ts',
+    file: 'presence/heartbeat-payloads.ts',
     code: 'this.#claims.set(author, high);',
   },
   {

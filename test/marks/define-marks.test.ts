@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { signAs } from '../../src/base/agent-signature.ts';
+import { signAs } from '../../src/base/agent-ed25519-signatures.ts';
 import type { Sign } from '../../src/base/agent.ts';
 import type { RumorId } from '../../src/base/ids.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import type { Author, MarkSchemas } from '../../src/marks/define-marks.ts';
-import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import type { Identity } from '../../src/transport/identity.ts';
 import { character } from '../support/character.ts';

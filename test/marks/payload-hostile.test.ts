@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { plain } from './arbitraries.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
 import { checkToSend } from '../../src/marks/strip-undeclared-fields.ts';
-import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { validate } from '../../src/marks/schema-validation.ts';
 import type { Schema } from '../../src/marks/schema-validation.ts';
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import type { Report } from '../../src/base/agent.ts';
-import { topicOf } from '../../src/runtime/host/open-broadcasts.ts';
+import { topicOf } from '../../src/runtime/host/broadcast-registry.ts';
 import { Subscriber } from '../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
 import { configure, defineMarks, withGossip } from '../../src/index.ts';
 import type { Agent, GossipConfig } from '../../src/index.ts';

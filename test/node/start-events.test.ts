@@ -3,7 +3,7 @@ import { MemoryLevel } from 'memory-level';
 import { pino } from 'pino';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { Agent, AgentEvent } from '../../src/index.ts';
-import { MAX_START_EVENTS } from '../../src/node/app.ts';
+import { MAX_START_EVENTS } from '../../src/node/app-handle.ts';
 import { Paper } from '../tools/cli/command.ts';
 import { newRemains, TestNetwork } from '../support/nodes.ts';
 

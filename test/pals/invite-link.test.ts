@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.ts';
-import { encodePayload } from '../../src/marks/payload.ts';
+import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { createInvite, parseInvite } from '../../src/pals/invite-link.ts';
 import { refusalError } from '../../src/pals/invites.ts';
 import { identityFromSeed } from '../../src/transport/identity.ts';

@@ -5,7 +5,7 @@ import type { PeerId } from '../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import type { InvitePort } from '../../src/pals/invites.ts';
-import type { PalsPort } from '../../src/pals/pals-port.ts';
+import type { PalsCommandPort } from '../../src/pals/pals-command-port.ts';
 import type { PalsCommand } from '../../src/pals/messages.ts';
 import { PalsHandle } from '../../src/pals/pals-handle.ts';
 import { ANN, BOB, CAT, DAN, EVE } from './friends.ts';
@@ -18,7 +18,7 @@ const FOUND: Readonly<Record<string, readonly string[]>> = {
   '/lists': ['work'],
 };
 const asked: PalsCommand[] = [];
-const app: PalsPort = {
+const app: PalsCommandPort = {
   peek: (path) => FOUND[path] ?? [],
   poke: (_mark, command) => Promise.resolve(void asked.push(command as PalsCommand)),
   watch: () => NEVER,

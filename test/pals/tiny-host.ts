@@ -8,7 +8,7 @@ import { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
-import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
 import { PalsHandle } from '../../src/pals/pals-handle.ts';

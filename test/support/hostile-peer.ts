@@ -1,8 +1,8 @@
 /** A peer that authenticates itself correctly, and then sends whatever a test wants. */
-import { topicOf } from '../../src/runtime/host/open-broadcasts.ts';
+import { topicOf } from '../../src/runtime/host/broadcast-registry.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
-import { encodePayload } from '../../src/marks/payload.ts';
+import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import { nameOf } from '../../src/network/peers/wire/blinded-topic-names.ts';

@@ -1,6 +1,6 @@
 /** Frames of rumors as peers send them, for an agent called `lines`. */
-import { RumorFrameReader, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/wire.ts';
-import { encodePayload } from '../../src/marks/payload.ts';
+import { RumorFrameReader, RumorFrameWriter, recordOf } from '../../src/runtime/exchange/rumor-frame-format.ts';
+import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 
 /** A rumor of any mark and payload, with the id that it should have. */

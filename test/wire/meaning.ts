@@ -2,8 +2,15 @@
  * What messages say, in a form that JSON can hold: bytes are text that begins with `0x`. Each `read…` has a `write…`
  * that makes the same bytes again.
  */
-import { RumorFrameReader, RumorFrameWriter, OFFER, recordOf, RUMOR, WANT } from '../../src/runtime/exchange/wire.ts';
-import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
+import {
+  RumorFrameReader,
+  RumorFrameWriter,
+  OFFER,
+  recordOf,
+  RUMOR,
+  WANT,
+} from '../../src/runtime/exchange/rumor-frame-format.ts';
+import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { GESTURE, HELLO, readGesture, readHello, readRedeem, REDEEM } from '../../src/pals/messages.ts';
 import { makeAddressRecord, readAddressRecord } from '../../src/network/peers/addresses/address-record.ts';
 import { decodeOverlay } from '../../src/network/peers/overlays/overlay-codec.ts';

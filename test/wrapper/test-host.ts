@@ -3,11 +3,11 @@
  */
 import { isObservable } from 'rxjs';
 import type { Agent, Bowl, Effect, Emission, Effects, ReadRumor, Report, Seen, Sign } from '../../src/base/agent.ts';
-import { HEAD_BYTES, ID_AT, recordOf } from '../../src/runtime/exchange/wire.ts';
+import { HEAD_BYTES, ID_AT, recordOf } from '../../src/runtime/exchange/rumor-frame-format.ts';
 import { effectList } from '../../src/runtime/host/state/check-effects.ts';
 import type { PeerId, RumorId } from '../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
-import { decodePayload, encodePayload } from '../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import type { Random } from '../../src/base/random.ts';
 import { parseRumor, rumorId } from '../../src/marks/rumor-format.ts';

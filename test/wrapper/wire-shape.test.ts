@@ -6,7 +6,7 @@ import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import type { Effect } from '../../src/base/agent.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
-import { encodePayload } from '../../src/marks/payload.ts';
+import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { encodeRumor } from '../../src/marks/rumor-format.ts';
 import { passedRumor } from '../../src/wrapper/rumor/passed-rumor.ts';

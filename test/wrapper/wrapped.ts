@@ -5,7 +5,7 @@ import { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId, RumorId } from '../../src/base/ids.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import type { Marks } from '../../src/marks/define-marks.ts';
-import { encodePayload } from '../../src/marks/payload.ts';
+import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { passedRumor } from '../../src/wrapper/rumor/passed-rumor.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';

@@ -1,13 +1,16 @@
-/** The order in which a group's handle shuts down, on `close` and on `leave`. `departures.ts` signs the goodbye. */
+/**
+ * The order in which a group's handle shuts down, on `close` and on `leave`. `remove-and-leave-operations.ts` signs the
+ * goodbye.
+ */
 import { flagsOf } from '../../base/argument-checks.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { Departures } from '../membership/departures.ts';
+import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { MessageFiles } from '../attachments/message-files.ts';
+import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Group } from '../group.ts';
-import type { HandlePort } from './handle-port.ts';
+import type { Group } from '../group-types.ts';
+import type { HandlePort } from './group-handle-interfaces.ts';
 import { refusalOf } from './refusal-errors.ts';
 import { APP_VALUES } from '../core/saved-group.ts';
 
@@ -17,8 +20,8 @@ export interface ClosingHost {
   readonly isClosed: boolean;
   readonly shell: GroupShell | undefined;
   readonly people: Group['people'];
-  readonly files: Pick<MessageFiles, 'remove'>;
-  departures(): Promise<Pick<Departures, 'signGoodbye'>>;
+  readonly files: Pick<AttachmentLifecycle, 'remove'>;
+  departures(): Promise<Pick<RemoveAndLeaveOperations, 'signGoodbye'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
   finish(): Promise<unknown> | undefined;
   end(): Promise<void>;

@@ -20,16 +20,16 @@ import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { after } from './timer-observable.ts';
+import { after } from './node-clock-rxjs-timer.ts';
 import { hasBytes } from '../lifecycle/pending-copies.ts';
 import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts';
 import { Closing } from './close-and-leave.ts';
-import type { Departures } from '../membership/departures.ts';
+import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import { MessageFiles } from '../attachments/message-files.ts';
+import { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group.ts';
-import type { Companion, HandlePort } from './handle-port.ts';
+import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group-types.ts';
+import type { Companion, HandlePort } from './group-handle-interfaces.ts';
 import { PresenceDriver } from '../presence/presence-driver.ts';
 import { HistoryView } from '../history/history-view.ts';
 import { History } from '../history/history.ts';
@@ -43,7 +43,7 @@ import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
 import type { RoleCalls } from '../roles/role-calls.ts';
 import { Sending } from './sending.ts';
-import { SharedReplicas } from './shared-replicas.ts';
+import { AppReplicaRegistry } from './app-replica-registry.ts';
 import { MemberAndSyncState } from './member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
@@ -61,18 +61,18 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly #sending: Sending<T>;
   readonly #closing: Closing;
   readonly #dispatcher: UpdateDispatcher<T>;
-  readonly #sharing = new SharedReplicas((run) => this.command(run));
+  readonly #sharing = new AppReplicaRegistry((run) => this.command(run));
   readonly #keepers$ = new BehaviorSubject<readonly Keeper[]>([]);
   readonly #events = new Subject<GroupEvent>();
   /** Events that came while `events$` had no subscriber. The next subscriber gets them. */
   readonly #bufferedEvents: GroupEvent[] = [];
-  #departures: Departures | undefined;
+  #departures: RemoveAndLeaveOperations | undefined;
   #isClosed = false;
 
   /** @internal */
   readonly personal: PersonalStore<T>;
   /** @internal */
-  readonly files: MessageFiles;
+  readonly files: AttachmentLifecycle;
   /**
    * The resources that must save their changes before the group closes, by name: open Yjs documents, and the group's
    * files.
@@ -161,8 +161,8 @@ export class GroupHandle<T = unknown> implements Group<T> {
         heartbeats.listPeople();
       },
     });
-    // `MessageFiles` subscribes to the streams above, so it is made last.
-    this.files = new MessageFiles(this, port, (keepers) => this.#keepers$.next(keepers));
+    // `AttachmentLifecycle` subscribes to the streams above, so it is made last.
+    this.files = new AttachmentLifecycle(this, port, (keepers) => this.#keepers$.next(keepers));
   }
 
   get history(): readonly Message<T>[] {
@@ -203,9 +203,9 @@ export class GroupHandle<T = unknown> implements Group<T> {
   }
 
   /** @internal */
-  async departures(): Promise<Departures> {
+  async departures(): Promise<RemoveAndLeaveOperations> {
     const code = rareCalls ?? (await loadRareCalls());
-    return (this.#departures ??= new code.Departures(this, this.#port));
+    return (this.#departures ??= new code.RemoveAndLeaveOperations(this, this.#port));
   }
 
   /**

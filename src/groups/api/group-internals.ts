@@ -2,14 +2,14 @@
  * The interfaces of an open group that other folders may use beyond the public `Group`, one for each kind of caller.
  */
 import type { Observable } from 'rxjs';
-import { implementationOf } from '../../base/util/facade.ts';
+import { implementationOf } from '../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { Departures } from '../membership/departures.ts';
+import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupHandle } from './group-handle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Group, GroupEvent } from '../group.ts';
-import type { Companion } from './handle-port.ts';
+import type { Group, GroupEvent } from '../group-types.ts';
+import type { Companion } from './group-handle-interfaces.ts';
 import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
@@ -69,7 +69,7 @@ export interface DeviceGroup
   readonly protocol: GroupProtocol;
   readonly isClosed: boolean;
   readonly shell: GroupShell | undefined;
-  departures(): Promise<Departures>;
+  departures(): Promise<RemoveAndLeaveOperations>;
   readonly personal: PersonalStore<unknown>;
   /** Whether all current and former devices of the group are among `ours`. */
   isOnlyOf(ours: readonly PeerId[]): boolean;

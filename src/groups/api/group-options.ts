@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { isName, MAX_NAME_BYTES } from '../../marks/name-validation.ts';
 import { isSchema } from '../../marks/schema-validation.ts';
 import type { Retention } from '../messages/message-store.ts';
-import type { GroupOptions } from '../group.ts';
+import type { GroupOptions } from '../group-types.ts';
 
 /** The default retention (our choice: a year of chat, with photos, which phones can afford). */
 export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });

@@ -1,18 +1,18 @@
 /**
  * The calls by which an app changes the members of a group, or its protocol version: `invite`, `uninvite`, `remove`,
- * `renew` and `upgrade`. `departures.ts` carries out a removal.
+ * `renew` and `upgrade`. `remove-and-leave-operations.ts` carries out a removal.
  */
 import { flagsOf, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { CATCH_UP_MS } from '../membership/departures.ts';
-import type { Departures } from '../membership/departures.ts';
+import { CATCH_UP_MS } from '../membership/remove-and-leave-operations.ts';
+import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Group } from '../group.ts';
-import type { HandlePort } from './handle-port.ts';
-import { expelledIn } from '../invites/known-expulsions.ts';
+import type { Group } from '../group-types.ts';
+import type { HandlePort } from './group-handle-interfaces.ts';
+import { expelledIn } from '../invites/removals-known-to-invite.ts';
 import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
@@ -22,7 +22,7 @@ import type { MemberAndSyncState } from './member-and-sync-state.ts';
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell | undefined;
-  departures(): Promise<Pick<Departures, 'remove'>>;
+  departures(): Promise<Pick<RemoveAndLeaveOperations, 'remove'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
   caughtUp(withinMs: number): Promise<void>;
   admitted(): Promise<void>;

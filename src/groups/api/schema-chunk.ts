@@ -1,3 +1,3 @@
-/** The code-splitting entry for groups with a schema. `schema-loader.ts` loads it. */
+/** The code-splitting entry for groups with a schema. `schema-validator-lazy-import.ts` loads it. */
 export { checkToSend } from '../../marks/strip-undeclared-fields.ts';
-export { SchemaFacades } from './schema-facades.ts';
+export { SchemaValidatingGroupViews } from './schema-validating-group-views.ts';

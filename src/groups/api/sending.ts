@@ -2,12 +2,12 @@
 import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { flagsOf, nameInUse, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { copyData, encodePayload } from '../../marks/payload.ts';
+import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { MessageFiles } from '../attachments/message-files.ts';
-import type { SendOptions } from '../group.ts';
-import type { HandlePort } from './handle-port.ts';
+import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
+import type { SendOptions } from '../group-types.ts';
+import type { HandlePort } from './group-handle-interfaces.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import type { MessageChange, MessageFields } from '../messages/message-log.ts';
 import { notOursError } from './refusal-errors.ts';
@@ -15,7 +15,7 @@ import { notOursError } from './refusal-errors.ts';
 /** The part of a group's handle that sending needs. */
 export interface SendingHost {
   readonly name: string;
-  readonly files: Pick<MessageFiles, 'expectSendable' | 'secure' | 'erased'>;
+  readonly files: Pick<AttachmentLifecycle, 'expectSendable' | 'secure' | 'erased'>;
   /**
    * Runs a command as one event of the group's core, and resolves once its changes are on disk.
    * @param isBatched lets the command share its event with others

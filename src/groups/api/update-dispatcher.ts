@@ -4,10 +4,10 @@ import type { Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { MessageFiles } from '../attachments/message-files.ts';
+import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { GroupEvent } from '../group.ts';
-import type { Companion } from './handle-port.ts';
+import type { GroupEvent } from '../group-types.ts';
+import type { Companion } from './group-handle-interfaces.ts';
 import { updatesForFiles } from '../attachments/app-entries-as-messages.ts';
 import { PRESENCE_KINDS } from '../presence/presence-driver.ts';
 import type { PresenceDriver } from '../presence/presence-driver.ts';
@@ -16,7 +16,7 @@ import type { JoinStages } from './join-stages.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import { TICK_MS } from '../presence/failure-detector.ts';
-import type { SharedReplicas } from './shared-replicas.ts';
+import type { AppReplicaRegistry } from './app-replica-registry.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
@@ -29,7 +29,7 @@ const MAX_TIMER_DELAY_MS = 1_000;
 /** The part of a group's handle that the dispatcher needs. */
 export interface UpdateDispatcherHost<T> {
   readonly isClosed: boolean;
-  readonly files: MessageFiles;
+  readonly files: AttachmentLifecycle;
   readonly personal: PersonalStore<T>;
   readonly companions: ReadonlyMap<string, Companion>;
   readonly updates$: Subject<GroupUpdate>;
@@ -44,7 +44,7 @@ export interface UpdateDispatcherPort<T> {
   readonly view: HistoryView<T>;
   readonly heartbeats: PresenceDriver;
   readonly joining: JoinStages<T>;
-  readonly sharing: Pick<SharedReplicas, 'all'>;
+  readonly sharing: Pick<AppReplicaRegistry, 'all'>;
   /**
    * `move` upgrades the group to the next protocol version. If it fails, the upgrade is tried again when the group next
    * starts.

@@ -9,7 +9,7 @@ import { chunksIn, HashList } from '../files/file-chunker.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SavedValuesView } from '../../runtime/broadcast/saved-values-view.ts';
 import { Blocks } from '../messages/storage-blocks.ts';
-import type { GroupCredentials } from '../keys/credentials.ts';
+import type { GroupCredentials } from '../keys/group-credentials.ts';
 import { FileIndex } from './file-index.ts';
 import { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';

@@ -6,7 +6,7 @@
  *
  * A message whose content is erased no longer names its files. So the core saves their hashes and encryption keys
  * separately, until `forgetSettled` finds that nothing needs them. Files left over from a merge of groups
- * (`merge-orphaned-files.ts`) are collected in the same way.
+ * (`files-orphaned-by-merge.ts`) are collected in the same way.
  */
 import type { Attachment } from '../files/attachment.ts';
 import type { Erasure } from '../files/lazy-group-files.ts';

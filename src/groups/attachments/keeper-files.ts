@@ -10,11 +10,11 @@ import { primitives } from '../../base/crypto/index.ts';
 import type { Attachment } from '../files/attachment.ts';
 import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
+import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
 import { hashOfItem } from '../keepers/server/item-hash.ts';
 import { FILE_CHAIN, PART_BYTES } from '../keepers/server/wire.ts';
 import type { KeeperStoreState } from '../keepers/server/wire.ts';
-import type { Keeper } from '../group.ts';
+import type { Keeper } from '../group-types.ts';
 
 /**
  * The most bytes of a person's latest files that are uploaded to one keeper (our choice: a quarter of a keeper's whole
@@ -71,7 +71,7 @@ export interface SentFile {
 }
 
 export interface KeeperFilesPort {
-  readonly links: Pick<KeeperLinks, 'close' | 'follow' | 'put' | 'read' | 'release'>;
+  readonly links: Pick<SharedKeeperConnections, 'close' | 'follow' | 'put' | 'read' | 'release'>;
   readonly clock: Clock;
   /** The id of the store in which the keeper holds the group's messages. Each file has a separate store. */
   storeIdAt(keeper: PeerId): string | undefined;

@@ -1,17 +1,17 @@
 /**
  * The state machine of one member's copy of a group (docs/protocol/groups.md). It runs one event at a time, hands it to
- * the part that it concerns (`core-parts.ts`), and returns the effects: writes, broadcasts and updates for the app. It
- * is synchronous, and can be rebuilt from the saved values, so a failed event loses only its own changes.
+ * the part that it concerns (`core-component-wiring.ts`), and returns the effects: writes, broadcasts and updates for
+ * the app. It is synchronous, and can be rebuilt from the saved values, so a failed event loses only its own changes.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { APP_HOLES } from '../messages/app-entry-manager.ts';
 import type { AppEntryManager } from '../messages/app-entry-manager.ts';
 import type { BroadcastReceiver } from './broadcast-receiver.ts';
-import { CoreParts } from './core-parts.ts';
+import { CoreComponents } from './core-component-wiring.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { SharedMapWiring } from '../sync/shared-map-wiring.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
-import { directReceipt } from '../messages/receipt-messages.ts';
+import { directReceipt } from '../messages/receipts-from-version-vectors.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { Tombstones } from '../messages/tombstones.ts';
@@ -52,11 +52,11 @@ export class GroupCore {
   readonly broadcasts: BroadcastReceiver;
   /** `undefined` if the group's protocol version has no roles. */
   readonly roles: RoleEnforcement | undefined;
-  readonly #parts: CoreParts;
+  readonly #parts: CoreComponents;
   #polledAtMs = 0;
 
-  constructor(...given: ConstructorParameters<typeof CoreParts>) {
-    const parts = (this.#parts = new CoreParts(...given));
+  constructor(...given: ConstructorParameters<typeof CoreComponents>) {
+    const parts = (this.#parts = new CoreComponents(...given));
     this.protocol = parts.protocol;
     this.members = parts.members;
     this.membership = parts.membership;

@@ -9,32 +9,32 @@ import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
-import type { KeeperLinks } from '../keepers/client/keeper-links.ts';
-import type { MemberStores } from '../keepers/server/member-stores.ts';
+import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
+import type { MemberHostedStores } from '../keepers/server/member-hosted-stores.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { dataIn, encodePayload, viewBytes } from '../../marks/payload.ts';
+import { dataIn, encodePayload, viewBytes } from '../../marks/payload-cbor-codec.ts';
 import type { ValueChange } from '../../store/store.ts';
 import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime/broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
 import type { AppEntryManager } from '../messages/app-entry-manager.ts';
 import { BatchedCommands } from './batched-commands.ts';
 import type { CommandAnswer } from './batched-commands.ts';
-import { isBelow, topicOf, versionOf } from '../keys/credentials.ts';
-import type { GroupCredentials } from '../keys/credentials.ts';
+import { isBelow, topicOf, versionOf } from '../keys/group-credentials.ts';
+import type { GroupCredentials } from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import { GroupCore } from './group-core.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { MembershipLog, OwnProfile } from '../membership/membership-log.ts';
-import type { Keeper } from '../group.ts';
-import { keeperCode$, loadKeeperCode } from '../keepers/client/keeper-loader.ts';
+import type { Keeper } from '../group-types.ts';
+import { keeperCode$, loadKeeperCode } from '../keepers/client/keeper-client-lazy-import.ts';
 import { KeeperAdapter } from '../keepers/client/keeper-adapter.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';
-import { distantMembers, mayBeEclipsed } from './overlay-reach.ts';
+import { distantMembers, mayBeEclipsed } from './member-neighbour-comparison.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import { ReceiptSender } from '../messages/receipt-sender.ts';
 import { APP_VALUES } from './saved-group.ts';
-import { loadSchemaCode } from '../api/schema-loader.ts';
+import { loadSchemaCode } from '../api/schema-validator-lazy-import.ts';
 
 /** The mark of anti-entropy packets between neighbours. */
 const SYNC = 'sync';
@@ -54,8 +54,8 @@ export interface GroupShellPort {
   readonly limits: NodeLimits;
   /** Draws a random secret for a key rotation. */
   readonly newSecret: () => Uint8Array;
-  readonly keepers: KeeperLinks;
-  readonly memberStores: MemberStores;
+  readonly keepers: SharedKeeperConnections;
+  readonly memberStores: MemberHostedStores;
   /** Signs with this device's identity key. */
   readonly sign: (message: Uint8Array) => Uint8Array;
   /** Opens a topic, together with the values that are saved under its name. */

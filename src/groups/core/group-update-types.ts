@@ -1,6 +1,6 @@
 /** The updates that a group's core reports to its handle, once the event that caused them is on disk. */
 import type { PeerId } from '../../base/ids.ts';
-import type { GroupEvent, Keeper } from '../group.ts';
+import type { GroupEvent, Keeper } from '../group-types.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { Member, MemberRole } from '../membership/membership-log.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';

@@ -1,14 +1,14 @@
 /** The layout of a group's saved values: their keys, and how a starting core restores its state from them. */
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import type { ClosedBlock } from '../messages/app-entry-log.ts';
 import { BLOCK, indexOf, messageKey, savedMessage } from '../messages/storage-blocks.ts';
 import type { Blocks } from '../messages/storage-blocks.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { SavedEntry } from '../messages/saved-entry.ts';
-import type { SavedRun } from '../messages/saved-entry.ts';
+import { LazilyDecodedEntry } from '../messages/lazily-decoded-entry.ts';
+import type { SavedRun } from '../messages/lazily-decoded-entry.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { MessageCodec } from '../messages/wire.ts';
 
@@ -151,7 +151,7 @@ function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): 
 }
 
 function openInto<List extends Found[]>(list: List, run: StoredRun): List {
-  for (let i = 0; i < run.count; i += 1) list.push(new SavedEntry(run, run.first + i));
+  for (let i = 0; i < run.count; i += 1) list.push(new LazilyDecodedEntry(run, run.first + i));
   return list;
 }
 

@@ -5,15 +5,15 @@
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
-import { PROTOCOL_V2 } from '../keys/credentials.ts';
+import { PROTOCOL_V2 } from '../keys/group-credentials.ts';
 import { isPeerId, readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPersonName } from '../../marks/name-validation.ts';
-import { dataIn } from '../../marks/payload.ts';
+import { dataIn } from '../../marks/payload-cbor-codec.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
-import type { RemoteAgents } from '../../runtime/broadcast/remote-agents.ts';
-import type { GroupCredentials } from '../keys/credentials.ts';
+import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { GroupCredentials } from '../keys/group-credentials.ts';
 import { LINK_MS, linkPath } from './me-agent.ts';
 import type { DeviceLinkAnswer } from './me-agent.ts';
 

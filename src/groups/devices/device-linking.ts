@@ -3,13 +3,13 @@
  * `me-handle.ts` loads it on demand.
  */
 import { HearsayError } from '../../base/errors.ts';
-import { PROTOCOL_V2 } from '../keys/credentials.ts';
+import { PROTOCOL_V2 } from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { RunningAgent } from '../invites/running-agent.ts';
+import type { RunningAgent } from '../invites/agent-handle-interface.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { memberHash } from '../../pals/invite-table.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
-import type { PauseApp } from './backup/backup-apps.ts';
+import type { PauseApp } from './backup/app-state-in-backup.ts';
 import type { NodeOnDisk } from './backup/backup-content.ts';
 import type { Backup } from './backup/backup.ts';
 import { DeviceLinkServer } from './device-link-server.ts';
@@ -19,8 +19,8 @@ import { lastBackupMs } from './backup/last-backup.ts';
 import { IS_RESTORED, OUR_GROUP } from './me-agent.ts';
 import type { MeCommand } from './me-agent.ts';
 import type { Device } from './me-types.ts';
-import { MyDevices } from './my-devices.ts';
-import type { MyDevicesPort } from './my-devices.ts';
+import { DeviceGroupReconciler } from './device-group-reconciler.ts';
+import type { DeviceGroupReconcilerPort } from './device-group-reconciler.ts';
 import { TrustSettingsSync } from './trust-settings-sync.ts';
 
 const loadBackups = /* @__PURE__ */ lazily(() => import('./backup/backup.ts'));
@@ -37,7 +37,7 @@ export interface DevicePort {
   readonly hold: PauseApp;
 }
 
-export type LinkingPort = DevicePort & DeviceLinkClientPort & MyDevicesPort;
+export type LinkingPort = DevicePort & DeviceLinkClientPort & DeviceGroupReconcilerPort;
 
 /** Access to the list of the user's devices that the app sees as `node.me.devices`. */
 export interface DeviceList {
@@ -47,14 +47,14 @@ export interface DeviceList {
 
 export class DeviceLinking {
   readonly trust: TrustSettingsSync;
-  myDevices: MyDevices | undefined;
+  myDevices: DeviceGroupReconciler | undefined;
   linkServer: DeviceLinkServer | undefined;
   /** When this device last made a backup, in ms since 1970. */
   backedUpMs: number | undefined;
   readonly #port: LinkingPort;
   readonly #app: RunningAgent;
   readonly #list: DeviceList;
-  #beginning: Promise<MyDevices> | undefined;
+  #beginning: Promise<DeviceGroupReconciler> | undefined;
 
   constructor(port: LinkingPort, app: RunningAgent, list: DeviceList) {
     [this.#port, this.#app, this.#list] = [port, app, list];
@@ -68,7 +68,7 @@ export class DeviceLinking {
   }
 
   /** Opens the device group at the start of the node. */
-  async resume(group: SavedGroup): Promise<MyDevices> {
+  async resume(group: SavedGroup): Promise<DeviceGroupReconciler> {
     this.backedUpMs = await lastBackupMs(this.#port.device());
     return this.#open(group, false);
   }
@@ -77,7 +77,7 @@ export class DeviceLinking {
    * Loads the user's blocked peers and app configs. After a restore from a backup, it first gives the user's other
    * devices some seconds to send newer ones.
    */
-  async learnTrust(myDevices: MyDevices): Promise<void> {
+  async learnTrust(myDevices: DeviceGroupReconciler): Promise<void> {
     const isRestored = this.#app.peek(IS_RESTORED) === true;
     if (isRestored) await myDevices.answered().then(() => myDevices.reconciled());
     await this.trust.reconciled();
@@ -148,7 +148,7 @@ export class DeviceLinking {
   }
 
   /** Opens the device group, or creates it. Concurrent callers get the same one. */
-  begin(): Promise<MyDevices> {
+  begin(): Promise<DeviceGroupReconciler> {
     return (this.#beginning ??= this.#beginNow().finally(() => (this.#beginning = undefined)));
   }
 
@@ -156,20 +156,20 @@ export class DeviceLinking {
    * Creates a hidden group for the user's devices if there is none, or if this device was removed from it, for example
    * by the thief of another device.
    */
-  async #beginNow(): Promise<MyDevices> {
+  async #beginNow(): Promise<DeviceGroupReconciler> {
     const { our, newSecret } = this.#port;
     if (this.myDevices?.inside.includes(our) === true) return this.myDevices;
     await this.myDevices?.wipe();
     return this.#save({ creator: our, secret: newSecret(), rules: PROTOCOL_V2, purpose: 'me' }, false);
   }
 
-  async #save(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
+  async #save(group: SavedGroup, isNew: boolean): Promise<DeviceGroupReconciler> {
     await this.#command({ type: 'save', key: OUR_GROUP, value: group });
     return this.#open(group, isNew);
   }
 
-  async #open(group: SavedGroup, isNew: boolean): Promise<MyDevices> {
-    const myDevices = await MyDevices.open(this.#port, group, () => this.#list.changed(), isNew);
+  async #open(group: SavedGroup, isNew: boolean): Promise<DeviceGroupReconciler> {
+    const myDevices = await DeviceGroupReconciler.open(this.#port, group, () => this.#list.changed(), isNew);
     this.myDevices = this.#port.running.own = myDevices;
     this.#list.changed();
     return myDevices;

@@ -2,8 +2,8 @@
  * The entries of the device map (the key-value map that a user's devices replicate) that list the user's groups, and
  * which of the user's devices can run each group.
  */
-import { isAboveV2, isSpoken, versionOf } from '../keys/credentials.ts';
-import type { GroupCredentials } from '../keys/credentials.ts';
+import { isAboveV2, isSpoken, versionOf } from '../keys/group-credentials.ts';
+import type { GroupCredentials } from '../keys/group-credentials.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { DEVICE, GROUP, NEWER_GROUP, SPEAKS } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';

@@ -5,7 +5,7 @@
 import type { DeviceGroup } from '../api/group-internals.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { BackupGrants } from './backup/backup.ts';
 
 /** The key of the user's name in the device map. Most constants below are prefixes of keys in that map. */

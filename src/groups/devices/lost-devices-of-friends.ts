@@ -3,7 +3,7 @@
  * in. In any other group, such as one that the lost device joined after the last backup, only the other members can end
  * its access.
  */
-import { idOfGroup } from '../keys/credentials.ts';
+import { idOfGroup } from '../keys/group-credentials.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { RunningGroups } from '../lifecycle/running-groups.ts';
 import { shortHash } from '../keys/group-crypto.ts';

@@ -5,7 +5,7 @@
 import { fact, forget, refuse, save } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect } from '../../base/agent.ts';
 import type { HearsayError } from '../../base/errors.ts';
-import { NEWEST_PROTOCOL, PROTOCOL_V2 } from '../keys/credentials.ts';
+import { NEWEST_PROTOCOL, PROTOCOL_V2 } from '../keys/group-credentials.ts';
 import { decodeName } from '../invites/group-registry-agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 

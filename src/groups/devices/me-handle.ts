@@ -10,10 +10,10 @@ import type { AgentEvent } from '../../base/agent.ts';
 import { optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
-import { facadeOf } from '../../base/util/facade.ts';
+import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { RunningAgent } from '../invites/running-agent.ts';
-import type { GroupsPort } from '../groups.ts';
+import type { RunningAgent } from '../invites/agent-handle-interface.ts';
+import type { GroupManagerPort } from '../group-manager.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';
@@ -23,7 +23,7 @@ import type { DevicePort, DeviceLinking, LinkingPort } from './device-linking.ts
 import { FRIEND, ME, meAgent, OUR_GROUP } from './me-agent.ts';
 import type { DeviceLinkRequest, MeCommand } from './me-agent.ts';
 import type { Device, Me, SavedBackup, StillThere } from './me-types.ts';
-import type { MyDevices, MyDevicesPort } from './my-devices.ts';
+import type { DeviceGroupReconciler, DeviceGroupReconcilerPort } from './device-group-reconciler.ts';
 import type { KnownDevices } from './signed-device-lists.ts';
 
 const load = /* @__PURE__ */ lazily(() => import('./device-linking.ts'));
@@ -34,7 +34,7 @@ const loadFriends = /* @__PURE__ */ lazily(async () => ({
 
 /** The dependencies of `node.me` beyond those that all groups have. */
 export interface MePort
-  extends DevicePort, Pick<MyDevicesPort, 'directory' | 'running' | 'peers' | 'topic' | 'rename'> {
+  extends DevicePort, Pick<DeviceGroupReconcilerPort, 'directory' | 'running' | 'peers' | 'topic' | 'rename'> {
   /** The peers that are connected now. */
   linked(): readonly PeerId[];
   readonly events$: Observable<NodeEvent>;
@@ -77,7 +77,7 @@ export class MeHandle implements Me {
    */
   learnsTrust: Promise<void> | undefined;
 
-  constructor(groups: GroupsPort, { linked, events$, ...more }: MePort) {
+  constructor(groups: GroupManagerPort, { linked, events$, ...more }: MePort) {
     const [id, name] = [groups.our, deviceName()];
     const linkUps$ = events$.pipe(mergeMap((event) => (event.type === 'link-up' ? [event.peer] : [])));
     this.#port = {
@@ -228,7 +228,7 @@ export class MeHandle implements Me {
     }));
   }
 
-  get #myDevices(): MyDevices | undefined {
+  get #myDevices(): DeviceGroupReconciler | undefined {
     return this.#linking?.myDevices;
   }
 

@@ -3,7 +3,7 @@
  * rename survives restarts, until the app itself starts to pass a different name.
  */
 import { isPersonName } from '../../marks/name-validation.ts';
-import { dataIn, encodePayload } from '../../marks/payload.ts';
+import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { Store } from '../../store/store.ts';
 
 const KEY = 'name';

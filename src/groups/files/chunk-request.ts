@@ -1,9 +1,9 @@
 /** The wire format in which a member requests a range of a file's chunk. docs/protocol/files.md specifies it. */
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { decodePayload, encodePayload } from '../../marks/payload.ts';
+import { decodePayload, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { isFile } from './attachment.ts';
-import { CHUNK_BYTES, chunksOf, HASHES, lengthOf } from './chunks.ts';
-import type { ChunkRange } from './chunks.ts';
+import { CHUNK_BYTES, chunksOf, HASHES, lengthOf } from './chunk-layout-and-hashes.ts';
+import type { ChunkRange } from './chunk-layout-and-hashes.ts';
 import { KEY_BYTES } from './transfer-encryption.ts';
 
 export interface ChunkRequest extends ChunkRange {

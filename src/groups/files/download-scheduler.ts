@@ -7,8 +7,8 @@
  *     finish wins.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { chunksOf, HASHES, lengthOf } from './chunks.ts';
-import type { ChunkRange } from './chunks.ts';
+import { chunksOf, HASHES, lengthOf } from './chunk-layout-and-hashes.ts';
+import type { ChunkRange } from './chunk-layout-and-hashes.ts';
 import { RequestWindow } from './request-window.ts';
 
 export interface DownloadSchedulerPort {

@@ -13,7 +13,7 @@ import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { closed, gone, takenBack } from './file-errors.ts';
 import type { Files } from './files.ts';
-import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './file-types.ts';
+import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './file-api-interfaces.ts';
 import type { FileSource } from './storage/file-store.ts';
 import { sourceOf } from './attach-input-checks.ts';
 

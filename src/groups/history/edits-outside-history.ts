@@ -5,7 +5,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
-import { discardFiles } from '../attachments/merge-orphaned-files.ts';
+import { discardFiles } from '../attachments/files-orphaned-by-merge.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { idOf, isTakeBack } from '../messages/message-log.ts';

@@ -2,7 +2,7 @@
 import { BehaviorSubject, concat, defer, from, Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { expectCount } from '../api/group-options.ts';
-import type { GroupOptions, Message } from '../group.ts';
+import type { GroupOptions, Message } from '../group-types.ts';
 import type { History } from './history.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 

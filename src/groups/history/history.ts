@@ -6,12 +6,12 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { PeerId } from '../../base/ids.ts';
 import type { CheckedToSend } from '../../marks/strip-undeclared-fields.ts';
-import { copyData, encodePayload } from '../../marks/payload.ts';
+import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import type { Validated } from '../../marks/schema-validation.ts';
 import { ChangeIndex, isFinal } from '../messages/change-index.ts';
 import { appliesTo, DuplicateMessages, forkOrigin } from '../messages/duplicate-messages.ts';
-import type { GroupEvent, Message } from '../group.ts';
+import type { GroupEvent, Message } from '../group-types.ts';
 import { idOf } from '../messages/message-log.ts';
 import type { MessageChange, Entry } from '../messages/message-log.ts';
 import { isUpgradeNotice } from '../lifecycle/upgrade-notice.ts';
@@ -21,7 +21,7 @@ import { SenderResolver } from './sender-resolver.ts';
 import { CausalOrder, timeOfTie } from '../messages/causal-order.ts';
 import { Receipts } from '../messages/receipts.ts';
 import type { ReceiptNumbers } from '../messages/receipts.ts';
-import { schemaCode } from '../api/schema-loader.ts';
+import { schemaCode } from '../api/schema-validator-lazy-import.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 

@@ -8,7 +8,7 @@ import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Message } from '../group.ts';
+import type { Message } from '../group-types.ts';
 import { idOf } from './history.ts';
 import type { History } from './history.ts';
 import type { Entry } from '../messages/message-log.ts';

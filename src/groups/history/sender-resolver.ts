@@ -1,7 +1,7 @@
 /** Maps the device that signed a message to the person whom the app sees as its sender. */
 import type { PeerId } from '../../base/ids.ts';
 import type { KnownPerson } from '../core/group-update-types.ts';
-import type { Message } from '../group.ts';
+import type { Message } from '../group-types.ts';
 import type { Entry } from '../messages/message-log.ts';
 
 type Sender = Message['from'];

@@ -2,12 +2,12 @@
 import { firstValueFrom } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { isName } from '../../marks/name-validation.ts';
-import { credentialsOf, idOfGroup, versionOf } from '../keys/credentials.ts';
+import { credentialsOf, idOfGroup, versionOf } from '../keys/group-credentials.ts';
 import type { GroupWelcome } from './group-registry-agent.ts';
 import type { GroupRegistry } from './group-registry.ts';
 import type { Retention } from '../messages/message-store.ts';
-import type { JoinRoute } from './inviter-client.ts';
-import type { AnyHandle } from '../lifecycle/open-groups.ts';
+import type { JoinRoute } from './invite-redemption-client.ts';
+import type { AnyHandle } from '../lifecycle/open-group-registry.ts';
 import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
 
 /** The longest that `node.accept` waits for the group's history, in ms. */

@@ -10,8 +10,8 @@ import type { PeerId } from '../../base/ids.ts';
 import { isPersonName } from '../../marks/name-validation.ts';
 import { refusalOf } from '../../pals/invite-table.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
-import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/credentials.ts';
-import type { GroupCredentials } from '../keys/credentials.ts';
+import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/group-credentials.ts';
+import type { GroupCredentials } from '../keys/group-credentials.ts';
 import { legacyInvites, forgetLegacyInvites } from './legacy-invites.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 

@@ -9,7 +9,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Invites } from '../../pals/invites.ts';
-import { isAboveV2 } from '../keys/credentials.ts';
+import { isAboveV2 } from '../keys/group-credentials.ts';
 import { ANSWERS_PATH, directoryAgent, GROUPS } from './group-registry-agent.ts';
 import type {
   DirectoryAnswer,
@@ -20,7 +20,7 @@ import type {
   SavedPendingLeave,
   SavedGroup,
 } from './group-registry-agent.ts';
-import type { RunningAgent } from './running-agent.ts';
+import type { RunningAgent } from './agent-handle-interface.ts';
 
 export interface DirectoryHost {
   readonly invites: Invites;

@@ -5,15 +5,15 @@
  *     signed    author 32 · signature 64 · body. The signature names the group, so it counts in no other one.
  *     envelope  key id 8 · nonce 12 · ChaCha20-Poly1305 of the content. Its use is the associated data.
  *
- * Bodies are payloads (marks/payload.ts).
+ * Bodies are payloads (marks/payload-cbor-codec.ts).
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { dataIn, encodePayload } from '../../marks/payload.ts';
-import { sealedBoxTagOf, secretDigitsOf, tagOf } from './credentials.ts';
+import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { sealedBoxTagOf, secretDigitsOf, tagOf } from './group-credentials.ts';
 import type { KeeperStoreKeys } from '../keepers/client/remote-store-state.ts';
 import { storeKeysAt } from './keeper-store-keys.ts';
 

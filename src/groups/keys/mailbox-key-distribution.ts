@@ -13,7 +13,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../keepers/server/wire.ts';
 import type { Post } from '../keepers/server/wire.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { BOX_OVERHEAD_BYTES, sealBox } from './sealed-box.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { authorOf, SECRET_BYTES, shortHash } from './group-crypto.ts';

@@ -3,7 +3,7 @@ import { filter, map, NEVER, switchMap } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { after } from '../api/timer-observable.ts';
+import { after } from '../api/node-clock-rxjs-timer.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 
 /**

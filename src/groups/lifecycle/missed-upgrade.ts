@@ -5,7 +5,7 @@
  */
 import { takeWhile } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
-import type { AnyHandle } from './open-groups.ts';
+import type { AnyHandle } from './open-group-registry.ts';
 
 const REASON =
   'a device of this person has missed the upgrade of the group, and exchanges no messages with this one until it follows. It follows once it reaches a member from before the upgrade or a keeper, or accepts a new invite link';

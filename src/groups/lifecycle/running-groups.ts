@@ -7,22 +7,22 @@ import { Subject } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Agent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import type { FilesContext } from '../files/file-types.ts';
+import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { Invites } from '../../pals/invites.ts';
-import { isBelow, NEWEST_PROTOCOL, successorOf, topicOf } from '../keys/credentials.ts';
+import { isBelow, NEWEST_PROTOCOL, successorOf, topicOf } from '../keys/group-credentials.ts';
 import { withPreviousVersions } from '../invites/group-registry-agent.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { PendingLeaves } from './pending-leaves.ts';
-import type { Person } from '../group.ts';
-import type { RunningAgent } from '../invites/running-agent.ts';
-import type { LinkOptions } from '../api/handle-port.ts';
+import type { Person } from '../group-types.ts';
+import type { RunningAgent } from '../invites/agent-handle-interface.ts';
+import type { LinkOptions } from '../api/group-handle-interfaces.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
-import { OpenGroups } from './open-groups.ts';
-import type { AnyHandle } from './open-groups.ts';
+import { OpenGroupRegistry } from './open-group-registry.ts';
+import type { AnyHandle } from './open-group-registry.ts';
 import { noGroupError } from '../api/refusal-errors.ts';
 
 /** Loads the code of groups. Call it before changing anything, since in a browser the download can fail. */
@@ -70,7 +70,7 @@ export class RunningGroups {
   readonly #port: RunningPort;
   readonly #directory: GroupRegistry;
   readonly #makeLink: MakeLink;
-  readonly #open = new OpenGroups();
+  readonly #open = new OpenGroupRegistry();
   /**
    * Groups that the node opened itself, and not for the app. They prune messages only at the node's own byte limit,
    * until the app sets a retention.

@@ -1,12 +1,12 @@
 /**
- * When a group replaces one in which the user wrote alone, `copy-group.ts` copies the old messages over. This file
- * signs and sends them in the new group, since a signature is valid in only one group.
+ * When a group replaces one in which the user wrote alone, `copy-into-successor-group.ts` copies the old messages over.
+ * This file signs and sends them in the new group, since a signature is valid in only one group.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { copyData, encodePayload } from '../../marks/payload.ts';
+import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { pendingCopiesIn } from './pending-copies.ts';
 import { isFinal } from '../messages/change-index.ts';
-import { discardFiles } from '../attachments/merge-orphaned-files.ts';
+import { discardFiles } from '../attachments/files-orphaned-by-merge.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/message-log.ts';

@@ -1,6 +1,6 @@
 /** Tracks whether another member has received this device's goodbye: the removal by which it left the group. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Keeper } from '../group.ts';
+import type { Keeper } from '../group-types.ts';
 import type { MembershipLog } from './membership-log.ts';
 import { asRecord, isRecord } from '../sync/summaries.ts';
 

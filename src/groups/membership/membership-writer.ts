@@ -5,7 +5,7 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
-import type { GroupEvent } from '../group.ts';
+import type { GroupEvent } from '../group-types.ts';
 import { boxPublicKeyOf, openBox } from '../keys/sealed-box.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { Member, MembershipLog, OwnProfile } from './membership-log.ts';

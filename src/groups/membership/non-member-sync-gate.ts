@@ -6,7 +6,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { MembershipLog } from './membership-log.ts';
 import { idsOf } from '../sync/built-in-replicas.ts';
 import { partsOf } from '../sync/anti-entropy.ts';

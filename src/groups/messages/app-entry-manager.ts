@@ -5,7 +5,7 @@
 import { attachmentsIn } from '../files/attachment.ts';
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { AppEntryLog } from './app-entry-log.ts';
 import { numbersOf } from './storage-blocks.ts';
 import { lowerBound } from './sorted-entries.ts';

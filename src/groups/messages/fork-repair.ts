@@ -6,7 +6,7 @@
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { forkedIdOf, forkOrigin, partsOfOrigin } from './duplicate-messages.ts';
 import { idOf } from './message-log.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';

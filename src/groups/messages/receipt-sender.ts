@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { RECEIPT_MS } from '../../runtime/broadcast/flooder.ts';
 import type { Broadcast } from '../../runtime/broadcast/broadcast.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
@@ -22,7 +22,7 @@ export interface ReceiptSenderPort {
   topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
   /**
    * The unsigned receipt for an author, or `undefined` if the author needs a signed one, or gets none. See
-   * `directReceipt` in `receipt-messages.ts`.
+   * `directReceipt` in `receipts-from-version-vectors.ts`.
    */
   lineFor(author: PeerId): readonly number[] | undefined;
   /** Has the core send its receipts to these authors. */

@@ -3,7 +3,7 @@
  * Members go on replicating them, since an offline member or a backup may still have the message and not its take-back.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { Entry } from './message-log.ts';
 import { idsOf, wantedBy } from '../sync/built-in-replicas.ts';
 import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';

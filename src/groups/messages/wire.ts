@@ -9,7 +9,7 @@ import * as z from 'zod/mini';
 import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { dataIn, encodePayload } from '../../marks/payload.ts';
+import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { bodyOf as messageBody, messageFieldsIn } from './message-log.ts';
 import type { Entry, MessageFields } from './message-log.ts';
 import { authorOf, bodyOf, hasValidSignature, isLinkTo, LINK_BYTES, linkTo } from '../keys/group-crypto.ts';

@@ -5,18 +5,18 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { EphemeralLimiter } from './ephemeral-limiter.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
-import { EphemeralNumbers } from './ephemeral-numbers.ts';
+import { EphemeralSequenceNumbers } from './ephemeral-message-sequence-numbers.ts';
 import type { HeartbeatPlan } from './failure-detector.ts';
 import { LAST_EPHEMERAL } from '../core/saved-group.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import { authorOf } from '../keys/group-crypto.ts';
-import { HeartbeatTracker } from './heartbeat-tracker.ts';
+import { HeartbeatPayloads } from './heartbeat-payloads.ts';
 import { isSame } from '../sync/summaries.ts';
 import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
 import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire.ts';
@@ -49,18 +49,18 @@ export interface EphemeralMessagesPort {
 }
 
 export class EphemeralMessages {
-  readonly heartbeats: HeartbeatTracker;
+  readonly heartbeats: HeartbeatPayloads;
   readonly #port: EphemeralMessagesPort;
   readonly #limiter = new EphemeralLimiter();
-  readonly #numbers: EphemeralNumbers;
+  readonly #numbers: EphemeralSequenceNumbers;
   /** The user's status (the value of `group.show`) in this device's last heartbeat. */
   #status: unknown;
 
   /** @param lastNumber the saved number of this device's last ephemeral message */
   constructor(port: EphemeralMessagesPort, lastNumber: number | undefined, nowMs: number) {
     this.#port = port;
-    this.heartbeats = new HeartbeatTracker(port.log, port.members);
-    this.#numbers = new EphemeralNumbers(lastNumber, nowMs);
+    this.heartbeats = new HeartbeatPayloads(port.log, port.members);
+    this.#numbers = new EphemeralSequenceNumbers(lastNumber, nowMs);
   }
 
   /**

@@ -4,7 +4,7 @@
  * fail.
  */
 import type { Clock } from '../../base/clock.ts';
-import { copyData, encodePayload } from '../../marks/payload.ts';
+import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
 
 /**
  * The least interval between the heartbeats that changes of the user's status (`group.show`) cause, in ms: a cursor

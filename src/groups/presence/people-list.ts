@@ -1,7 +1,7 @@
 /** The app's lists of a group's people and of the online devices. Each emits only when it has changed. */
 import { BehaviorSubject } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
-import type { Person } from '../group.ts';
+import type { Person } from '../group-types.ts';
 import type { KnownPerson } from '../core/group-update-types.ts';
 import type { FailureDetector } from './failure-detector.ts';
 

@@ -9,7 +9,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { PeopleList } from './people-list.ts';
 import type { PresenceSnapshot } from './people-list.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { HandlePort } from '../api/handle-port.ts';
+import type { HandlePort } from '../api/group-handle-interfaces.ts';
 import { OwnStatus } from './own-status.ts';
 import { ANSWER_MS, isArrival, FailureDetector } from './failure-detector.ts';
 import type { MemberAndSyncState } from '../api/member-and-sync-state.ts';

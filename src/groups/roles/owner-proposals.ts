@@ -1,6 +1,6 @@
 /** Lists the open proposals of a new owner, by person. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Proposal } from '../group.ts';
+import type { Proposal } from '../group-types.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
 import { memoizedPerState } from './memoize-by-membership.ts';

@@ -3,7 +3,7 @@
  * the whole event, so no half of a change remains.
  */
 import type { PeerId } from '../../base/ids.ts';
-import type { Inviters } from '../group.ts';
+import type { Inviters } from '../group-types.ts';
 import type { MemberRole, Roles } from '../membership/membership-log.ts';
 import type { KnownPerson } from '../core/group-update-types.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';

@@ -1,6 +1,6 @@
 /** Derives the events about roles from the differences between two states of a membership log. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import type { GroupEvent } from '../group.ts';
+import type { GroupEvent } from '../group-types.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { openProposalsOf } from './owner-proposals.ts';
 import type { OpenProposal } from './owner-proposals.ts';

@@ -3,7 +3,7 @@
  * docs/protocol/anti-entropy.md has their summaries and deltas.
  */
 import { concat } from '../../base/util/concat.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { AUTHOR_BYTES, hasValidSignature } from '../keys/group-crypto.ts';

@@ -3,7 +3,7 @@
  * may get which replica, and reports the progress. `anti-entropy.ts` has the algorithm.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { LocalAuthor } from '../core/local-author.ts';
 import type { BroadcastReceiver } from '../core/broadcast-receiver.ts';
 import type { EffectCollector } from '../core/effect-collector.ts';
@@ -11,7 +11,7 @@ import type { ForkRepair } from '../messages/fork-repair.ts';
 import { GoodbyeTracker } from '../membership/goodbye-tracker.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
-import { receiptIn } from '../messages/receipt-messages.ts';
+import { receiptIn } from '../messages/receipts-from-version-vectors.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { SyncState } from '../core/group-update-types.ts';

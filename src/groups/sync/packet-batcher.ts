@@ -3,7 +3,7 @@
  * documents requests them all at once.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PART_BYTES } from './summaries.ts';
 import type { SyncMessage } from './anti-entropy.ts';
 import { packetOf } from '../messages/wire.ts';

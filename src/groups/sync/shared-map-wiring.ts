@@ -1,6 +1,6 @@
 /** Connects a group's shared map (`shared-map.ts`) to its core: access control, saving, and updates for the handle. */
 import type { PeerId } from '../../base/ids.ts';
-import type { GroupCredentials } from '../keys/credentials.ts';
+import type { GroupCredentials } from '../keys/group-credentials.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';

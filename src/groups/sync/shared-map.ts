@@ -8,7 +8,7 @@
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { authorOf, bodyOf, shortHash } from '../keys/group-crypto.ts';
 import { isRecord } from './summaries.ts';
 import type { Replica } from './anti-entropy.ts';

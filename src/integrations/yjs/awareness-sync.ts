@@ -9,8 +9,8 @@ import { applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } fr
 import type { Awareness } from 'y-protocols/awareness';
 import { HearsayError } from '../../base/errors.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { GroupEvent, Person } from '../../groups/group.ts';
-import type { Companion } from '../../groups/api/handle-port.ts';
+import type { GroupEvent, Person } from '../../groups/group-types.ts';
+import type { Companion } from '../../groups/api/group-handle-interfaces.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';

@@ -2,16 +2,16 @@
 import type { Awareness } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 import { expectKey, expectMethods } from '../../base/argument-checks.ts';
-import { implementationOf } from '../../base/util/facade.ts';
+import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { documentGroupOf } from '../../groups/api/group-internals.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Group } from '../../groups/group.ts';
+import type { Group } from '../../groups/group-types.ts';
 import { AwarenessSync } from './awareness-sync.ts';
-import { SharedDocument } from './shared-document.ts';
+import { DocumentReplica } from './document-replica.ts';
 import { awarenessOf } from './provider-awareness.ts';
 import { OfflineDraft } from './offline-draft.ts';
 import { ProviderEmitter } from './provider-events.ts';
-import { yjsOf } from './yjs-instance.ts';
+import { yjsOf } from './find-yjs-library-copy.ts';
 
 /** A group with messages of any type. */
 export type AnyGroup = Pick<Group, 'share'>;
@@ -37,7 +37,7 @@ export class HearsayProvider extends ProviderEmitter {
   readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #closed: { unsubscribe(): void };
-  #document: SharedDocument;
+  #document: DocumentReplica;
   #awareness: Awareness | undefined;
   #cursors: AwarenessSync | undefined;
   /**
@@ -71,7 +71,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.doc = doc;
     this.roomName = name;
     this.#name = `doc/${name}`;
-    this.#document = SharedDocument.in(this.#group, this.#name);
+    this.#document = DocumentReplica.in(this.#group, this.#name);
     this.whenSynced = this.#joined = this.#document.attach(doc, this);
     // An app that does not await `whenSynced` must not end with an unhandled rejection.
     this.whenSynced.catch(() => undefined);
@@ -147,7 +147,7 @@ export class HearsayProvider extends ProviderEmitter {
   #join(draft: OfflineDraft): void {
     draft.stop();
     this.#draft = undefined;
-    this.#document = SharedDocument.in(this.#group, this.#name);
+    this.#document = DocumentReplica.in(this.#group, this.#name);
     this.#joined = this.#document.attach(this.doc, this);
     this.#joined.catch(() => undefined);
     if (this.#awareness !== undefined) this.#cursors = new AwarenessSync(this.#group, this.#name, this.#awareness);

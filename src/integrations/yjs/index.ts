@@ -6,7 +6,7 @@
 import * as Y from 'yjs';
 import { expectObject } from '../../base/argument-checks.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { SharedDocument } from './shared-document.ts';
+import { DocumentReplica } from './document-replica.ts';
 import { expectGroup, HearsayProvider } from './hearsay-provider.ts';
 import type { AnyGroup } from './hearsay-provider.ts';
 
@@ -46,7 +46,7 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
  */
 export async function whenSaved(doc: Y.Doc): Promise<void> {
   expectObject('doc', doc);
-  const documents = SharedDocument.of(doc);
+  const documents = DocumentReplica.of(doc);
   if (documents.length === 0)
     throw new HearsayError('HEARSAY_BAD_CONFIG', {
       field: 'doc',

@@ -1,8 +1,8 @@
 /** Persistence for a Yjs document whose provider is disconnected. */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Companion } from '../../groups/api/handle-port.ts';
-import type { Yjs } from './yjs-instance.ts';
+import type { Companion } from '../../groups/api/group-handle-interfaces.ts';
+import type { Yjs } from './find-yjs-library-copy.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
 import { mergeChanges } from './merge-updates.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';

@@ -4,7 +4,7 @@
  */
 import type * as Y from 'yjs';
 import { concat } from '../../base/util/concat.ts';
-import type { Yjs } from './yjs-instance.ts';
+import type { Yjs } from './find-yjs-library-copy.ts';
 
 type Struct = Y.Item | Y.GC;
 

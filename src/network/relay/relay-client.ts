@@ -10,7 +10,7 @@ import { readHex } from '../../base/ids.ts';
 import { relayAddress, standbyAddress } from '../../transport/address/relay-address.ts';
 import type { Connection, Listening, Transport } from '../../transport/transport.ts';
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
-import { HandoverConnection, READY } from './handover-connection.ts';
+import { TransferableConnection, READY } from './transferable-connection.ts';
 
 /**
  * The idle connections to hold open at the relay for callers: two, so that a second caller need not wait for a new one.
@@ -171,7 +171,7 @@ class RelayListener implements Listening {
   #listenTo(connection: Connection, accepted: () => void, refused: (error: Error) => void): void {
     let isAccepted = false;
     let cancelSilence = this.#clock.after(SILENCE_MS, () => connection.terminate());
-    const handed = new HandoverConnection(connection, {
+    const handed = new TransferableConnection(connection, {
       onMessage: (message) => {
         cancelSilence();
         if (message.length === TAG_BYTES) return this.#called(connection, handed, message);
@@ -193,7 +193,7 @@ class RelayListener implements Listening {
   /**
    * Accepts a circuit that the relay announced: the standby connection becomes an inbound connection from the caller.
    */
-  #called(connection: Connection, handed: HandoverConnection, tag: Uint8Array): void {
+  #called(connection: Connection, handed: TransferableConnection, tag: Uint8Array): void {
     this.#waiting.delete(connection);
     this.#failures = 0;
     handed.handOver({ remoteHost: `caller-${readHex(tag, 0, tag.length)}`, carrier: connection.remoteHost });

@@ -4,7 +4,7 @@
  * becomes one end of a circuit. I/O adapter.
  */
 import type { Connection } from '../../transport/transport.ts';
-import { HandoverConnection, READY } from './handover-connection.ts';
+import { TransferableConnection, READY } from './transferable-connection.ts';
 
 const KEEPALIVE = new Uint8Array(0);
 
@@ -19,14 +19,14 @@ export interface StandbyPort {
 }
 
 export class StandbyConnection {
-  readonly connection: HandoverConnection;
+  readonly connection: TransferableConnection;
   readonly #port: StandbyPort;
   #isIdentified = false;
   #onAnswer: ((isReady: boolean) => void) | undefined;
 
   constructor(connection: Connection, port: StandbyPort) {
     this.#port = port;
-    this.connection = new HandoverConnection(connection, {
+    this.connection = new TransferableConnection(connection, {
       onMessage: (message) => this.#onMessage(message),
       onClose: () => {
         port.gone();

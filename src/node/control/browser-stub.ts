@@ -1,7 +1,7 @@
 /**
  * The browser's stub of the control socket. `#control` in package.json picks this file there, and server.ts on Node.
  */
-import type { ControlPort, ControlServer } from './control-port.ts';
+import type { ControlPort, ControlServer } from './control-socket-node-interface.ts';
 
 export function openControl(_dir: string, _port: ControlPort): Promise<ControlServer | undefined> {
   return Promise.resolve(undefined);

@@ -3,7 +3,7 @@
  * members may be lost.
  */
 import { HearsayError } from '../../base/errors.ts';
-import type { Group } from '../../groups/group.ts';
+import type { Group } from '../../groups/group-types.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 /**

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import { shownGroupOf } from '../../groups/api/group-internals.ts';
-import type { Group, Inviters } from '../../groups/group.ts';
+import type { Group, Inviters } from '../../groups/group-types.ts';
 import { peerId } from '../../base/ids.ts';
 import { orAway } from './remove-member.ts';
 

@@ -10,7 +10,7 @@ import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
-import type { ControlPort, ControlServer } from './control-port.ts';
+import type { ControlPort, ControlServer } from './control-socket-node-interface.ts';
 import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';
 

@@ -17,18 +17,18 @@ import {
   RUMORS_PATH,
   SOURCE_PATH,
 } from '../../marks/reserved-paths.ts';
-import { copyData, dataIn, encodePayload } from '../../marks/payload.ts';
+import { copyData, dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import { innerBowl } from '../../wrapper/effects/inner-bowl.ts';
-import { mapEffects } from '../../wrapper/effects/map-effects.ts';
-import type { Transform } from '../../wrapper/effects/map-effects.ts';
+import { mapEffects } from '../../wrapper/effects/transform-handler-effects.ts';
+import type { Transform } from '../../wrapper/effects/transform-handler-effects.ts';
 import { routeEffects } from '../../wrapper/effects/route-effects.ts';
 import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
 import { noConfig } from './app-log-view.ts';
 import type { AppLogView, GroupRun, LoggedMessage, Task } from './app-log-view.ts';
-import { HandledMessages } from './handled-messages.ts';
-import type { MessageName } from './handled-messages.ts';
+import { ProcessedMessageIds } from './processed-message-ids.ts';
+import type { MessageName } from './processed-message-ids.ts';
 import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf } from './app-message-codec.ts';
 import type { AppMessage } from './app-message-codec.ts';
 import { TransactionalOutbox } from './outbox.ts';
@@ -56,13 +56,13 @@ export class GroupAgentRunner implements GroupRun {
    * even if they are recorded as handled.
    */
   #revoking = 0;
-  readonly #handled: HandledMessages;
+  readonly #handled: ProcessedMessageIds;
   readonly outbox: TransactionalOutbox;
 
   constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, channel: AppLogView, { random, saved }: Bowl) {
     [this.#inner, this.#settings, this.#ruleOf, this.#channel] = [inner, settings, ruleOf, channel];
     this.#session = newSession(random);
-    this.#handled = new HandledMessages(saved, () => channel.me);
+    this.#handled = new ProcessedMessageIds(saved, () => channel.me);
     this.outbox = new TransactionalOutbox(saved, channel);
   }
 

@@ -10,7 +10,7 @@ import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from '../../wrapper/object/call-codec.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';
-import type { ReplicaLog, OrderedCall } from '../../wrapper/object/replica.ts';
+import type { ReplicaLog, OrderedCall } from '../../wrapper/object/rollback-replay-object.ts';
 import type { AppLogView, LoggedMessage } from './app-log-view.ts';
 import { nameOf } from './app-message-codec.ts';
 

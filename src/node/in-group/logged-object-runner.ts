@@ -6,10 +6,10 @@ import { refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Effects, MarkedData } from '../../base/agent.ts';
 import type { Entry } from '../../groups/messages/message-log.ts';
 import { GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
-import { copyData, dataIn } from '../../marks/payload.ts';
+import { copyData, dataIn } from '../../marks/payload-cbor-codec.ts';
 import { checked } from '../../wrapper/object/call-codec.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';
-import { failure, ObjectReplica } from '../../wrapper/object/replica.ts';
+import { failure, RollbackReplayObject } from '../../wrapper/object/rollback-replay-object.ts';
 import { andThen, attempt, inSequence } from '../../wrapper/object/maybe-promise.ts';
 import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
 import { noConfig } from './app-log-view.ts';
@@ -24,7 +24,7 @@ export class LoggedObjectRunner implements GroupRun {
   readonly #target: CheckedObject;
   readonly #channel: AppLogView;
   readonly #calls: LoggedCalls;
-  readonly #replica: ObjectReplica<GroupCall>;
+  readonly #replica: RollbackReplayObject<GroupCall>;
   readonly #session: string;
   /** The sequence number of the last local call since the app started (its session). */
   #number = 0;
@@ -38,7 +38,7 @@ export class LoggedObjectRunner implements GroupRun {
     this.#channel = channel;
     this.#session = newSession(random);
     this.#calls = new LoggedCalls(saved, channel);
-    this.#replica = new ObjectReplica(target, { argumentOf: (call) => this.#argumentOf(call) }, this.#calls);
+    this.#replica = new RollbackReplayObject(target, { argumentOf: (call) => this.#argumentOf(call) }, this.#calls);
   }
 
   get isInside(): boolean {

@@ -3,7 +3,7 @@ import { concat, defer, filter, from, Subject } from 'rxjs';
 import { nextTurn } from '#platform';
 import type { Agent, AgentEvent } from '../../base/agent.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { implementationOf } from '../../base/util/facade.ts';
+import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { GroupHandle } from '../../groups/api/group-handle.ts';
 import { APP_AGENTS } from '../../groups/core/group-shell.ts';
 import { closedError, refusalOf } from '../../groups/api/refusal-errors.ts';
@@ -12,12 +12,12 @@ import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isName } from '../../marks/name-validation.ts';
 import type { Random } from '../../base/random.ts';
-import { MAX_START_EVENTS } from '../app.ts';
-import type { App, RunningApp } from '../app.ts';
+import { MAX_START_EVENTS } from '../app-handle.ts';
+import type { App, RunningApp } from '../app-handle.ts';
 import type { InGroup } from '../run-options.ts';
 import { notInGroups } from './app-log-view.ts';
-import { facadeInGroup } from './facade.ts';
-import { GroupHost } from './group-host.ts';
+import { facadeInGroup } from './group-app-handle.ts';
+import { InGroupAppHost } from './in-group-app-host.ts';
 import { AppLogStatus } from './app-log-status.ts';
 import { newSession } from './app-message-codec.ts';
 
@@ -77,7 +77,7 @@ async function start(
 ): Promise<App & InGroup> {
   expect(group.shell!.our === port.our, 'in', 'to be a group of this node', 'one of another node');
   const here = await agentName(port, name, group);
-  const host = new GroupHost(port.host, group, port.our, name, here);
+  const host = new InGroupAppHost(port.host, group, port.our, name, here);
   const news$ = group.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people' || type === 'apps'));
   const news = news$.subscribe((one) => host.onUpdate(one));
   const running = await port.run(here, host.around(agent)).catch((error: unknown) => {

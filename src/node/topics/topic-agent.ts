@@ -10,7 +10,7 @@ import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';
 import { contentOf, invent, topicMarks } from './message.ts';
 import type { TopicMessage, TopicMarks } from './message.ts';
-import { CONFIG_PATH, shownConfig } from './admin-config-read.ts';
+import { CONFIG_PATH, shownConfig } from './serve-config-to-admins.ts';
 
 /** The mark of the poke that publishes a {@link PublishRequest}. */
 export const SAY = 'say';

@@ -8,8 +8,8 @@ import type { NodeLimits } from '../../base/limits.ts';
 import { withNonce, idOf } from './message.ts';
 import type { TopicContent, TopicMessage } from './message.ts';
 import type { CheckedJoin } from './options.ts';
-import { TopicReader } from './reader.ts';
-import type { TopicSubscription } from './reader.ts';
+import { BufferedTopicSubscription } from './buffered-topic-subscription.ts';
+import type { TopicSubscription } from './buffered-topic-subscription.ts';
 import type { TopicBacklog, SharedEvent, SharedTopic } from './shared-topic.ts';
 import type { Published, Topic, TopicEvent } from './topic-types.ts';
 
@@ -141,8 +141,8 @@ export class TopicHandle implements Topic {
     return this.#publish(message, Math.min(message.hops, this.#options.hops), message.ours, true);
   }
 
-  #read(messages$: Observable<TopicMessage>, closed: () => void): TopicReader {
-    const reader: TopicReader = new TopicReader(this.#limits, {
+  #read(messages$: Observable<TopicMessage>, closed: () => void): BufferedTopicSubscription {
+    const reader: BufferedTopicSubscription = new BufferedTopicSubscription(this.#limits, {
       lagged: (count) => this.#lagged.next({ type: 'Lagged', count, subscription: reader }),
       closed: (unread) => {
         messages.unsubscribe();

@@ -4,7 +4,7 @@
 import type { Observable } from 'rxjs';
 import type { Publication } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { TopicSubscription } from './reader.ts';
+import type { TopicSubscription } from './buffered-topic-subscription.ts';
 
 /** Options of `node.join`. */
 export interface JoinOptions {

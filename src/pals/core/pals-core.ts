@@ -7,7 +7,7 @@
  */
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { FriendshipSyncTracker } from './friendship-sync-tracker.ts';
+import { SentHelloTracker } from './sent-hello-tracker.ts';
 import { badList, MAX_LISTS_PER_PAL, mergeLists } from './labels.ts';
 import { isGivenUp, hasAddedUs } from './pal-record-predicates.ts';
 import { compare, isCredible, nextSeq, retryDelayMs } from './gestures.ts';
@@ -25,7 +25,7 @@ const STRANGERS_SHARE = 3 / 4;
 export class PalsCore {
   readonly #options: PalsOptions;
   readonly #table: PalTable;
-  readonly #hellos: FriendshipSyncTracker;
+  readonly #hellos: SentHelloTracker;
   /**
    * For each peer, how often this node has sent its unacknowledged `hey` or `bye`, for the backoff. Not saved, so
    * retries start quickly again after a restart.
@@ -41,7 +41,7 @@ export class PalsCore {
   constructor(options: PalsOptions, saved: Iterable<readonly [PeerId, PalRecord]> = []) {
     this.#options = options;
     this.#table = new PalTable(saved, options.devicesOf);
-    this.#hellos = new FriendshipSyncTracker(options.maxLinks);
+    this.#hellos = new SentHelloTracker(options.maxLinks);
   }
 
   /** Handles one input. `nowMs`: ms since 1970. */

@@ -22,7 +22,7 @@ import {
   recordOf,
   RUMOR,
   WANT,
-} from '../exchange/wire.ts';
+} from '../exchange/rumor-frame-format.ts';
 import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';

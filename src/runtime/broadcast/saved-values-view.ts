@@ -2,7 +2,7 @@
 import { HearsayError, assert } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { RESERVED } from '../../marks/reserved-paths.ts';
-import { decodePayload } from '../../marks/payload.ts';
+import { decodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { ValueChange } from '../../store/store.ts';
 
 /**

@@ -21,7 +21,7 @@ import { readEntries } from './journal-entries.ts';
 import { SpamDetector } from './spam-detector.ts';
 import { RumorLog } from './rumor-log.ts';
 import type { LogConfig } from './rumor-log.ts';
-import type { Peer } from './peer.ts';
+import type { Peer } from './peer-cursor-and-windows.ts';
 import { FRIEND, TopicPeers } from './topic-peers.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorHashKey, RumorTable } from './rumor-table.ts';
@@ -42,7 +42,7 @@ import {
   OFFER,
   RUMOR,
   WANT,
-} from './wire.ts';
+} from './rumor-frame-format.ts';
 
 /** The forwarding decision for a validated rumor. */
 export interface RelayTerms {

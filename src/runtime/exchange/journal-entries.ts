@@ -18,7 +18,7 @@
  */
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
-import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './wire.ts';
+import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './rumor-frame-format.ts';
 
 /**
  * Kind of journal entry: the number of the next Rumor, and the time in seconds at which it and its successors arrived.

@@ -11,7 +11,7 @@ import { checkpointIn, JournalEntries, STAYS, withdraw } from './journal-entries
 import { FRIEND } from './topic-peers.ts';
 import { Hold, RumorTable } from './rumor-table.ts';
 import type { RumorHashKey } from './rumor-table.ts';
-import { HEAD_BYTES, ID_AT } from './wire.ts';
+import { HEAD_BYTES, ID_AT } from './rumor-frame-format.ts';
 
 export interface LogConfig {
   /** The most rumors in the topic's log: a power of two, at least 64. */

@@ -3,8 +3,8 @@
  * their Wants, and processes their Acks. Sans-I/O.
  */
 import type { RumorLog } from './rumor-log.ts';
-import { MAX_IN_FLIGHT } from './peer.ts';
-import type { Peer } from './peer.ts';
+import { MAX_IN_FLIGHT } from './peer-cursor-and-windows.ts';
+import type { Peer } from './peer-cursor-and-windows.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 import {
@@ -18,7 +18,7 @@ import {
   recordOf,
   RUMOR,
   WANT,
-} from './wire.ts';
+} from './rumor-frame-format.ts';
 
 export interface SenderConfig {
   /** Forwarded rumors of this many bytes or more are offered before they are sent. */

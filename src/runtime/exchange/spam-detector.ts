@@ -9,7 +9,7 @@
  * several other peers send, and so is unlikely to run the newer app. Sans-I/O.
  */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { Peer } from './peer.ts';
+import type { Peer } from './peer-cursor-and-windows.ts';
 import type { TopicPeers } from './topic-peers.ts';
 import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';

@@ -8,8 +8,8 @@ import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { isName } from '../../marks/name-validation.ts';
 import { RUMORS_PATH, TRUST_WIRE } from '../../marks/reserved-paths.ts';
-import { decodePayload } from '../../marks/payload.ts';
-import type { RemoteAgents, Watcher } from '../broadcast/remote-agents.ts';
+import { decodePayload } from '../../marks/payload-cbor-codec.ts';
+import type { RemoteAgents, Watcher } from '../broadcast/remote-agent-interfaces.ts';
 import type { Broadcast, BroadcastEvents } from '../broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../broadcast/durable-values.ts';
 import { notRunning, refusal } from './agent/errors.ts';
@@ -17,8 +17,8 @@ import type { EventCallback } from './agent/event.ts';
 import type { HostPort, LocalSource, LocalWatcher } from './host-port.ts';
 import { HostedAgent } from './hosted-agent.ts';
 import type { AgentHost } from './hosted-agent.ts';
-import { OpenBroadcasts, topicOf } from './open-broadcasts.ts';
-import type { OverlayMembership } from './open-broadcasts.ts';
+import { BroadcastRegistry, topicOf } from './broadcast-registry.ts';
+import type { OverlayMembership } from './broadcast-registry.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import { accessOf, isOpenPath, refusalFor } from './subscriptions/access.ts';
@@ -47,12 +47,12 @@ export class Host {
    * No agent may take one of these names.
    */
   #sources: ReadonlyMap<string, LocalSource> = new Map();
-  readonly #broadcasts: OpenBroadcasts;
+  readonly #broadcasts: BroadcastRegistry;
 
   constructor(port: HostPort) {
     this.#port = port;
     this.#turns = new TurnScheduler(port.store, (position) => this.#makeRoomForRumors(position));
-    this.#broadcasts = new OpenBroadcasts(port, this.#turns);
+    this.#broadcasts = new BroadcastRegistry(port, this.#turns);
     this.#maxWireBytes = maxWireBytes(port.limits);
     port.store.emptied = () => {
       for (const agent of this.#running.values()) agent.emptied();

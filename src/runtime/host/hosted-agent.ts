@@ -2,12 +2,12 @@
 import type { Agent, AgentEvent } from '../../base/agent.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import type { SavedAgent } from '../../store/store.ts';
-import type { RemoteAgents } from '../broadcast/remote-agents.ts';
+import type { RemoteAgents } from '../broadcast/remote-agent-interfaces.ts';
 import { AgentRunner } from './agent/runner.ts';
 import type { RunnerPort } from './agent/runner.ts';
 import type { HostPort } from './host-port.ts';
-import { topicOf } from './open-broadcasts.ts';
-import type { OverlayMembership } from './open-broadcasts.ts';
+import { topicOf } from './broadcast-registry.ts';
+import type { OverlayMembership } from './broadcast-registry.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import { CrashLoopGuard } from './rumors/crash-loop-guard.ts';
 import type { OutgoingEffect } from './state/transaction.ts';

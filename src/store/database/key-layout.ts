@@ -4,7 +4,7 @@
  *     h schema                           the schema's number, in ASCII digits
  *     h migrating                        during a migration: the last key that is done
  *     h incarnation                      16 random bytes, see `Store.incarnation`
- *     h bringers                         a secret of 8 bytes, see seen/source-tags.ts and journal/record.ts
+ *     h bringers                         a secret of 8 bytes, see seen/sender-hash-tags.ts and journal/record.ts
  *     m <key>                            a node-wide value
  *     a <length> <agent> ran             the agent's number, see agent-state-persistence.ts
  *     a <length> <agent> saved <key>     a saved value

@@ -5,8 +5,8 @@
  */
 import { unref } from '#platform';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
-import { compactAgents } from './compact-agents.ts';
-import type { AgentCompactionPort } from './compact-agents.ts';
+import { compactAgents } from './force-leveldb-compaction.ts';
+import type { AgentCompactionPort } from './force-leveldb-compaction.ts';
 import { scrubJournal } from './scrub-journal.ts';
 import type { ScrubPort } from './scrub-journal.ts';
 

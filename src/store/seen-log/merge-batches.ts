@@ -10,7 +10,7 @@ import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/level-hel
 import type { Database, Operation } from '../database/level-helpers.ts';
 import { logKey, logPosition } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
-import { randomHashKey } from '../seen/hash-key.ts';
+import { randomHashKey } from '../seen/random-hash-key.ts';
 import { IdRing, MAX_IDS } from '../seen/id-ring.ts';
 import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';

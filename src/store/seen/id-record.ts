@@ -3,7 +3,7 @@
  *
  *     32 bytes  the rumor's id
  *     1 byte    state: hops (4 bits), 0, 0, relayed, delivered
- *     2 bytes   hash of the peer that sent the rumor, see source-tags.ts
+ *     2 bytes   hash of the peer that sent the rumor, see sender-hash-tags.ts
  *     1 byte    number of the agent
  *
  * Sans-I/O.
@@ -49,7 +49,7 @@ export function mergeStates(a: number, b: number): number {
 
 /**
  * Encodes one id record of the seen-set at offset `at`.
- * @param tag the 16-bit hash of the peer that sent the rumor, see source-tags.ts
+ * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
  * @param agent the agent's number, see agent-state-persistence.ts
  */
 export function writeIdRecord(

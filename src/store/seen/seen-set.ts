@@ -45,7 +45,7 @@ export class SeenSet {
   readonly #maxIds: number;
   /** The time buckets, oldest first. A bucket stays until it expires, even if its ids were evicted earlier. */
   readonly #buckets: Bucket[] = [];
-  /** How many ids in the set came from each peer, keyed by the peer's 16-bit hash (source-tags.ts). */
+  /** How many ids in the set came from each peer, keyed by the peer's 16-bit hash (sender-hash-tags.ts). */
   readonly #countBySource: Map<number, number> = new Map();
   /**
    * The 16-bit hash of the peer that sent the most ids in the set, whose ids fair eviction takes first. The choice may
@@ -108,7 +108,7 @@ export class SeenSet {
 
   /**
    * Adds an id, or merges its state: the higher hop count wins, and flags stay set.
-   * @param tag the 16-bit hash of the peer that sent the rumor, see source-tags.ts
+   * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
    * @param bucket the current time bucket, never below that of the previous call
    */
   merge(entry: Remembered, tag: number, bucket: number): void {

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
 import type { Subscriber } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
-import { HOME } from './arguments.ts';
+import { HOME } from './shared-command-options.ts';
 import { controlPath, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
 import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
 

@@ -4,7 +4,7 @@ import { Command, CommanderError } from 'commander';
 import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { MANIFEST } from '../package-paths.ts';
-import { HOME } from './arguments.ts';
+import { HOME } from './shared-command-options.ts';
 import { addChat } from './commands/chat.ts';
 import { addConfig } from './commands/config.ts';
 import { addInvites } from './commands/invites.ts';

@@ -1,8 +1,8 @@
 /** The event queue and virtual clock of a discrete-event simulation. Sans-I/O. */
-import { Heap } from './heap.ts';
+import { MinHeap } from './min-heap.ts';
 
 export class DiscreteEventQueue {
-  readonly #heap = new Heap<() => void>();
+  readonly #heap = new MinHeap<() => void>();
   #nowMs = 0;
 
   get nowMs(): number {

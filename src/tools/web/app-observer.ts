@@ -5,9 +5,9 @@
 import { Subscription } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { Rumor } from '../../base/agent.ts';
-import type { Trace } from '../../base/delivery-explanation.ts';
+import type { Trace } from '../../base/delivery-trace-types.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { GossipApp } from '../../node/app.ts';
+import type { GossipApp } from '../../node/app-handle.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageArchive } from './message-archive.ts';
 import type { HopView, MessageView } from './page-protocol.ts';

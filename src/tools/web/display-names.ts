@@ -10,7 +10,7 @@ import type { Agent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { App } from '../../node/app.ts';
+import type { App } from '../../node/app-handle.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 
 /**

@@ -1,11 +1,11 @@
 /** Opens a node's groups, and mirrors them into the web page's view model. */
 import { Subscription } from 'rxjs';
-import type { Group } from '../../groups/group.ts';
+import type { Group } from '../../groups/group-types.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { GroupObserver } from './group-observer.ts';
 import type { GroupView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
-import { autoGroupCreatedMs } from './default-chat.ts';
+import { autoGroupCreatedMs } from './default-gossip-app.ts';
 
 /**
  * The node leaves a group that the page created for an invite if the group has no other member and no message after

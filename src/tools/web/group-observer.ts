@@ -3,13 +3,13 @@ import { auditTime, combineLatest, filter, map, repeat, Subscription, takeWhile 
 import type { Observer } from 'rxjs';
 import { attachmentsIn } from '../../groups/files/attachment.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
-import type { Group, GroupEvent, Message as Said, Person as Member } from '../../groups/group.ts';
+import type { Group, GroupEvent, Message as Said, Person as Member } from '../../groups/group-types.ts';
 import { offlineText } from '../../groups/keepers/client/keeper-status-text.ts';
 import { rolesOf } from '../../node/control/role-changes.ts';
 import { eventText } from './group-texts.ts';
 import type { DeliveryView, GroupView, MessageView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
-import { autoGroupCreatedMs } from './default-chat.ts';
+import { autoGroupCreatedMs } from './default-gossip-app.ts';
 import { isEditable, textOf } from './message-text.ts';
 
 /** The most messages of a group that a page gets. It gets the latest ones. */

@@ -3,6 +3,6 @@
  * talks to the node through the protocol in page-protocol.ts.
  */
 export { friendPage } from './server/friend-page.ts';
-export { showPage } from './server/show-page.ts';
-export type { PageOptions, ShownPage } from './server/show-page.ts';
+export { showPage } from './server/start-page-server.ts';
+export type { PageOptions, ShownPage } from './server/start-page-server.ts';
 export type { ShownApp } from './app-observer.ts';

@@ -7,9 +7,9 @@ import type { Subscription } from 'rxjs';
 import { Buffer } from '#platform';
 import { HearsayError } from '../../base/errors.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
-import type { GroupFile } from '../../groups/files/file-types.ts';
+import type { GroupFile } from '../../groups/files/file-api-interfaces.ts';
 import { shownGroupOf } from '../../groups/api/group-internals.ts';
-import type { Group } from '../../groups/group.ts';
+import type { Group } from '../../groups/group-types.ts';
 import { namesOthers } from '../../groups/invites/any-member/link-format.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -23,7 +23,7 @@ import type { MessageArchive } from './message-archive.ts';
 import { AppObserver } from './app-observer.ts';
 import type { ShownApp } from './app-observer.ts';
 import { GroupListObserver } from './group-list-observer.ts';
-import { observeNode } from './activity-log-observer.ts';
+import { observeNode } from './activity-log-writer.ts';
 import { leftOutText } from './group-texts.ts';
 import type {
   PageCommand,
@@ -37,7 +37,7 @@ import type { DisplayNames } from './display-names.ts';
 import { personViewsOf, personIdsOf } from './person-views.ts';
 import { ViewModel } from './view-model.ts';
 import type { FixedFields } from './view-model.ts';
-import { autoGroupName } from './default-chat.ts';
+import { autoGroupName } from './default-gossip-app.ts';
 import { isEditable } from './message-text.ts';
 
 /** The interval at which metrics and the list of groups are polled. */

@@ -2,11 +2,11 @@
  * The protocol between a node and its web page. The node sends newline-delimited JSON: first a snapshot (`all`), then
  * updates that each replace or add one item. A page that missed an update reconnects. The page sends commands.
  */
-import type { PeerExplanation } from '../../base/delivery-explanation.ts';
+import type { PeerExplanation } from '../../base/delivery-trace-types.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
-import type { FileProgress, GroupFile } from '../../groups/files/file-types.ts';
+import type { FileProgress, GroupFile } from '../../groups/files/file-api-interfaces.ts';
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
-import type { Role } from '../../groups/group.ts';
+import type { Role } from '../../groups/group-types.ts';
 import type { Device, Me as User, Newcomer } from '../../groups/devices/me-types.ts';
 import type { RoleChange, ShownRoles } from '../../node/control/role-changes.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';

@@ -4,7 +4,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { SecureChannel } from '../channel/channel.ts';
 import type { ConnectionId, LinkEffect, Reading } from '../link-core/inputs-and-effects.ts';
 import { ReorderBuffer } from '../link-core/reorder-buffer.ts';
-import type { OpenConnections } from './open-connections.ts';
+import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';
 import type { LinkEventQueue } from './event-queue.ts';
 
@@ -32,7 +32,7 @@ export interface LinkEffectRunnerPort {
 
 export class LinkEffectRunner {
   readonly #options: LinksOptions;
-  readonly #connections: OpenConnections;
+  readonly #connections: ConnectionIoAdapter;
   readonly #eventQueue: LinkEventQueue;
   readonly #port: LinkEffectRunnerPort;
   readonly #openLinks = new Map<PeerId, OpenLink>();
@@ -40,7 +40,7 @@ export class LinkEffectRunner {
 
   constructor(
     options: LinksOptions,
-    connections: OpenConnections,
+    connections: ConnectionIoAdapter,
     eventQueue: LinkEventQueue,
     port: LinkEffectRunnerPort,
   ) {

@@ -24,8 +24,8 @@ import type { Connection, Listening, Visitor } from '../transport.ts';
 import { LinkEffectRunner } from './link-effects.ts';
 import type { OpenLink } from './link-effects.ts';
 import { listLinks } from './list-links.ts';
-import { closed, OpenConnections } from './open-connections.ts';
-import type { OpenConnection, Traffic } from './open-connections.ts';
+import { closed, ConnectionIoAdapter } from './connection-io-adapter.ts';
+import type { OpenConnection, Traffic } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';
 import { LinkEventQueue } from './event-queue.ts';
 
@@ -51,7 +51,7 @@ export class Links {
   readonly #options: LinksOptions;
   readonly #core: LinkCore;
   readonly #eventQueue = new LinkEventQueue();
-  readonly #connections: OpenConnections;
+  readonly #connections: ConnectionIoAdapter;
   readonly #effects: LinkEffectRunner;
   readonly #openLinks: ReadonlyMap<PeerId, OpenLink>;
   readonly #listenings = new Set<Listening>();
@@ -74,7 +74,7 @@ export class Links {
     expect(keyBytes === NETWORK_KEY_BYTES, 'networkKey', `to have ${NETWORK_KEY_BYTES} bytes`, keyBytes);
     this.#options = options;
     this.#core = new LinkCore(identity.id, limits, needOf);
-    this.#connections = new OpenConnections(options, this.#eventQueue, {
+    this.#connections = new ConnectionIoAdapter(options, this.#eventQueue, {
       listenerFor: (connection) => ({
         onReady: (peer) => this.#onReady(connection, peer),
         onMessage: (message) => this.#onMessage(connection, message),

@@ -4,10 +4,10 @@ import type { Link } from '../../base/metrics.ts';
 import { parseAddress } from '../address/address.ts';
 import { pathSuffixIn } from '../address/relay-address.ts';
 import type { OpenLink } from './link-effects.ts';
-import type { OpenConnections } from './open-connections.ts';
+import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 
 /** Lists all links. Also pings each peer, so that the next call has a fresh round-trip time. */
-export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections: OpenConnections): readonly Link[] {
+export function listLinks(openLinks: ReadonlyMap<PeerId, OpenLink>, connections: ConnectionIoAdapter): readonly Link[] {
   const hosts = new Map<string, PeerId>();
   for (const [peer, { connection }] of openLinks) {
     const address = connections.get(connection)?.address;

@@ -4,7 +4,7 @@
  * clock and the RNG come from outside.
  *
  * Subscriptions are in hear-tell-enforcement.ts, the watches of the local pals and overlay in
- * pals-and-overlay-watches.ts, decisions about rumors in rumor-policy.ts, and passing in proxy-passing.ts.
+ * pals-and-overlay-watches.ts, decisions about rumors in rumor-routing-decisions.ts, and passing in proxy-passing.ts.
  * `src/runtime/exchange` moves rumors between nodes.
  *
  * The caller must perform all effects in order. It must also validate an agent's output (`configChange`, the marks)
@@ -17,7 +17,7 @@ import type { Random } from '../../base/random.ts';
 import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameConfig, toSaved } from '../config.ts';
 import type { GossipConfig } from '../config.ts';
 import { HearTellEnforcement } from './hear-tell-enforcement.ts';
-import type { Refusal } from './known-peers.ts';
+import type { Refusal } from './hear-tell-peer-policy.ts';
 import { GossipContext } from './gossip-context.ts';
 import type { HeldRoute } from './held-rumors.ts';
 import { PalsAndOverlayWatches } from './pals-and-overlay-watches.ts';
@@ -25,8 +25,8 @@ import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.t
 import { ProxyPassing } from './proxy-passing.ts';
 import type { RestoredRumor } from './proxy-passing.ts';
 import type { QuarantineEntry } from './quarantine.ts';
-import { RumorPolicy } from './rumor-policy.ts';
-import type { Relaying } from './rumor-policy.ts';
+import { RumorRoutingDecisions } from './rumor-routing-decisions.ts';
+import type { Relaying } from './rumor-routing-decisions.ts';
 
 export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | 'maxQueuedBytes'> {
   readonly our: PeerId;
@@ -78,7 +78,7 @@ type RumorInput<Body> = Extract<
 export class GossipCore<Body> {
   readonly #context: GossipContext<Body>;
   readonly #passing: ProxyPassing<Body>;
-  readonly #rumors: RumorPolicy<Body>;
+  readonly #rumors: RumorRoutingDecisions<Body>;
   readonly #audience: HearTellEnforcement<Body>;
   readonly #localWatches: PalsAndOverlayWatches<Body>;
   readonly #setup: Pick<CoreSetup<Body>, 'maxHops' | 'given' | 'hopsToPass' | 'pinConfig'>;
@@ -90,7 +90,7 @@ export class GossipCore<Body> {
     this.#persisted = fromSaved(setup.persisted);
     this.#context = new GossipContext(setup, this.#inEffect().config);
     this.#passing = new ProxyPassing(this.#context, setup, setup.held);
-    this.#rumors = new RumorPolicy(this.#context, this.#passing, setup, setup.quarantined);
+    this.#rumors = new RumorRoutingDecisions(this.#context, this.#passing, setup, setup.quarantined);
     this.#audience = new HearTellEnforcement(this.#context);
     this.#localWatches = new PalsAndOverlayWatches(this.#context, this.#audience);
   }

@@ -3,7 +3,7 @@ import type { AgentEvent, Trust } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
 import type { GossipConfig } from '../config.ts';
-import { KnownPeers } from './known-peers.ts';
+import { HearTellPeerPolicy } from './hear-tell-peer-policy.ts';
 import { OutgoingWatches } from './outgoing-watches.ts';
 import type { GossipEffect } from './inputs-and-effects.ts';
 
@@ -19,7 +19,7 @@ export class GossipContext<Body> {
   /** The config given in code, before changes at run time. */
   readonly given: GossipConfig;
   readonly random: Random;
-  readonly peers: KnownPeers;
+  readonly peers: HearTellPeerPolicy;
   readonly outgoing: OutgoingWatches = new OutgoingWatches();
   /** Counts each peer's subscriptions to this node. `limits.maxWatchesPerPeer` and `limits.maxLinks` bound them. */
   readonly subscribers: Map<PeerId, number> = new Map();
@@ -44,7 +44,7 @@ export class GossipContext<Body> {
     this.given = given;
     this.random = random;
     this.config = config;
-    this.peers = new KnownPeers(our, trust);
+    this.peers = new HearTellPeerPolicy(our, trust);
   }
 
   mayTell(peer: PeerId): boolean {

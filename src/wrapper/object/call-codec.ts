@@ -11,7 +11,7 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { claimedAuthor, defineMarks, signedBody } from '../../marks/define-marks.ts';
 import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
-import { decodePayload } from '../../marks/payload.ts';
+import { decodePayload } from '../../marks/payload-cbor-codec.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import type { Schema } from '../../marks/schema-validation.ts';
 

@@ -16,7 +16,7 @@ import type { Call, CallMessage } from './call-codec.ts';
 import { CallLog } from './call-log.ts';
 import type { CheckedObject } from './options.ts';
 import { claim, owners } from './object-ownership.ts';
-import { failure, ObjectReplica } from './replica.ts';
+import { failure, RollbackReplayObject } from './rollback-replay-object.ts';
 import { andThen, attempt } from './maybe-promise.ts';
 import type { MaybePromise } from './maybe-promise.ts';
 
@@ -68,7 +68,7 @@ export function objectAgent(target: CheckedObject): {
 }
 
 class ObjectRun {
-  readonly replica: ObjectReplica<Call>;
+  readonly replica: RollbackReplayObject<Call>;
   readonly #target: CheckedObject;
   readonly #codec: CallCodec;
   readonly #log: CallLog;
@@ -82,7 +82,7 @@ class ObjectRun {
     this.#target = target;
     this.#codec = codec;
     this.#log = new CallLog(saved);
-    this.replica = new ObjectReplica(target, codec, this.#log);
+    this.replica = new RollbackReplayObject(target, codec, this.#log);
   }
 
   /** Handles a local call. All checks come before the object changes, and a method that throws publishes nothing. */

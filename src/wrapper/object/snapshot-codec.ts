@@ -5,7 +5,7 @@
  */
 import { assert, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { decodePayload, encodePayload } from '../../marks/payload.ts';
+import { decodePayload, encodePayload } from '../../marks/payload-cbor-codec.ts';
 
 /**
  * The type tag that begins each encoded list. `again` is a back-reference to an object that was already encoded, by its

@@ -7,7 +7,7 @@ import { isPeerId, isRumorId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import type { PalsList, Timer } from '../core/inputs-and-effects.ts';
-import { PrefixedNames } from './prefixed-names.ts';
+import { PrefixedNames } from './wire-and-key-prefixes.ts';
 
 /** The wires of the watches of targets and leeches. */
 export const PALS_WIRES: PrefixedNames<PalsList> = new PrefixedNames('/~/gossip/pals/', isPalsList);

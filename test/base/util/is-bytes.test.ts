@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from '@jest/globals';
 import { isBytes } from '../../../src/base/util/is-bytes.ts';
-import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 
 test('bytes of another realm, such as a frame or jsdom, are bytes, and other arrays are not', () => {
   const foreign = runInNewContext(

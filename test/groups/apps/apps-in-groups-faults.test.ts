@@ -1,6 +1,6 @@
 /** Apps in a group whose members are removed, lack entries, run out of room, leave and restart. */
 import { expect, test } from '@jest/globals';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { defineMarks, save, withGossip } from '../../../src/index.ts';
 import type { Agent } from '../../../src/index.ts';

@@ -3,7 +3,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { withGossip } from '../../../src/index.ts';
 import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
-import { SNAPSHOT_EVERY, SNAPSHOT_LAG } from '../../../src/wrapper/object/replica.ts';
+import { SNAPSHOT_EVERY, SNAPSHOT_LAG } from '../../../src/wrapper/object/rollback-replay-object.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
 

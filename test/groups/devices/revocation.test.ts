@@ -1,6 +1,6 @@
 /** `me.remove` and `me.revoke` end access everywhere, or say where they could not. */
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { RunningGroups } from '../../../src/groups/lifecycle/running-groups.ts';
 import { Timed } from '../support/timed.ts';

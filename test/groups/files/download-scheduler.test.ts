@@ -1,10 +1,10 @@
 /** Loads files over lines with a rate and a round trip, on a clock of its own. */
 import { expect, test } from '@jest/globals';
-import { CHUNK_BYTES, chunksOf, HASHES, lengthOf } from '../../../src/groups/files/chunks.ts';
-import type { ChunkRange } from '../../../src/groups/files/chunks.ts';
+import { CHUNK_BYTES, chunksOf, HASHES, lengthOf } from '../../../src/groups/files/chunk-layout-and-hashes.ts';
+import type { ChunkRange } from '../../../src/groups/files/chunk-layout-and-hashes.ts';
 import { DownloadScheduler } from '../../../src/groups/files/download-scheduler.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { Heap } from '../../../src/tools/sim/heap.ts';
+import { MinHeap } from '../../../src/tools/sim/min-heap.ts';
 
 const [ANN, BOB, CAT] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [PeerId, PeerId, PeerId];
 
@@ -36,7 +36,7 @@ class Network {
   mostOpen = 0;
   nowMs = 0;
   readonly #lines: ReadonlyMap<PeerId, Line>;
-  readonly #due = new Heap<() => void>();
+  readonly #due = new MinHeap<() => void>();
   readonly #busyUntilMs = new Map<PeerId, number>();
   #last = 0;
   readonly loading: DownloadScheduler = new DownloadScheduler({

@@ -4,7 +4,7 @@ import { filter, firstValueFrom, NEVER, toArray } from 'rxjs';
 import type * as Y from 'yjs';
 import type { Group } from '../../../src/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { ManualClock } from '../../support/clock.ts';

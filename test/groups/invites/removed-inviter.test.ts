@@ -1,6 +1,6 @@
 /** Invites of a member who was removed while offline, and has yet to learn of it. */
 import { expect, test } from '@jest/globals';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { done, stopAll } from '../roles/ranked.ts';
 import { Timed } from '../support/timed.ts';

@@ -7,8 +7,8 @@ import {
   shortHash,
   signed,
 } from '../../../src/groups/keys/group-crypto.ts';
-import { signaturePrefix, signAs, verifyAgent } from '../../../src/base/agent-signature.ts';
-import { topicOf } from '../../../src/groups/keys/credentials.ts';
+import { signaturePrefix, signAs, verifyAgent } from '../../../src/base/agent-ed25519-signatures.ts';
+import { topicOf } from '../../../src/groups/keys/group-credentials.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 
 const ann = createIdentity();

@@ -10,7 +10,7 @@ import { V2MembershipLog } from '../../../src/groups/membership/v2/v2-membership
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
 import { authorOf, bodyOf } from '../../../src/groups/keys/group-crypto.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { encodePayload } from '../../../src/marks/payload.ts';
+import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 40);

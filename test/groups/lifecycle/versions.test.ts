@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import type { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { Keyring, linkTo, shortHash } from '../../../src/groups/keys/group-crypto.ts';
-import { HeartbeatTracker } from '../../../src/groups/presence/heartbeat-tracker.ts';
-import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';
+import { HeartbeatPayloads } from '../../../src/groups/presence/heartbeat-payloads.ts';
+import { decodePayload, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { Circle, NOW } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';
 
@@ -156,7 +156,7 @@ test('heartbeats that are full of new statements are read every five seconds', (
 test('a member repeats what old ones do not pass on, once for everybody who comes', () => {
   const [ann, bob] = new Circle('Ann', 'Bob').members as [Member, Member];
   const members = { members: new Map(), newest: () => [Uint8Array.of(1)] };
-  const signs = new HeartbeatTracker({ high: () => 0 } as unknown as MessageLog, members);
+  const signs = new HeartbeatPayloads({ high: () => 0 } as unknown as MessageLog, members);
   const sign = { author: bob.identity.id, kind: 'here', number: NOW, data: { version: 2 } };
   const hasStatements = (): boolean => {
     const said = signs.next(ann.identity.id, null);

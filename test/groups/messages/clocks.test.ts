@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { EphemeralLimiter } from '../../../src/groups/presence/ephemeral-limiter.ts';
 import type { GroupUpdate } from '../../../src/groups/core/group-update-types.ts';
-import { EphemeralNumbers } from '../../../src/groups/presence/ephemeral-numbers.ts';
+import { EphemeralSequenceNumbers } from '../../../src/groups/presence/ephemeral-message-sequence-numbers.ts';
 import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { Circle, LaterCircle, Member, NOW } from '../support/circle.ts';
@@ -126,7 +126,7 @@ describe.each([
     });
 
     test('is numbered by the time, and once a minute the number goes to disk', () => {
-      const numbers = new EphemeralNumbers(undefined, NOW);
+      const numbers = new EphemeralSequenceNumbers(undefined, NOW);
       const saved = [];
       for (let ms = 0; ms <= 3 * MINUTE_MS; ms += 1_000) {
         expect(numbers.next(NOW + ms)).toBe(NOW + ms);
@@ -137,7 +137,7 @@ describe.each([
       const [first, second] = [numbers.next(NOW - HOUR_MS), numbers.next(NOW - HOUR_MS + MINUTE_MS)];
       expect([first > NOW + 3 * MINUTE_MS, second - first]).toEqual([true, MINUTE_MS]);
       // The same after a restart, whatever came after the last number on disk.
-      expect(new EphemeralNumbers(NOW, NOW - HOUR_MS).next(NOW - HOUR_MS)).toBeGreaterThan(NOW + MINUTE_MS - 1);
+      expect(new EphemeralSequenceNumbers(NOW, NOW - HOUR_MS).next(NOW - HOUR_MS)).toBeGreaterThan(NOW + MINUTE_MS - 1);
     });
 
     test('of a device with the first version counts after its clock was set back, and recorded messages do not', () => {

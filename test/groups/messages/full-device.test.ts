@@ -1,7 +1,7 @@
 /** Members whose disk has no room for what the others write. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { Group } from '../../../src/index.ts';
 import { next } from '../../support/nodes.ts';

@@ -1,8 +1,8 @@
 /** What readers can do, and that nothing else of theirs counts, also if their client is changed or uninformed. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { implementationOf } from '../../../src/base/util/facade.ts';
-import { MessageFiles } from '../../../src/groups/attachments/message-files.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
+import { AttachmentLifecycle } from '../../../src/groups/attachments/attachment-lifecycle.ts';
 import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { RoleEnforcement } from '../../../src/groups/roles/role-enforcement.ts';
@@ -193,7 +193,7 @@ test('files take no void message or call for a valid one, neither live nor at a 
   const [ann, bob] = await withReader(world);
   const list = await listAt(world, bob);
   changeClients();
-  const hear = jest.spyOn(MessageFiles.prototype, 'onUpdate');
+  const hear = jest.spyOn(AttachmentLifecycle.prototype, 'onUpdate');
   await list.add('void');
   await bob.say('void');
   await ann.stop();

@@ -3,8 +3,8 @@
  * long as they are linked.
  */
 import { concat } from '../../../src/base/util/concat.ts';
-import { contextOf } from '../../../src/groups/keys/credentials.ts';
-import type { GroupCredentials } from '../../../src/groups/keys/credentials.ts';
+import { contextOf } from '../../../src/groups/keys/group-credentials.ts';
+import type { GroupCredentials } from '../../../src/groups/keys/group-credentials.ts';
 import * as earlierRules from '../../../src/groups/membership/legacy-rules-chunk.ts';
 import { provideLegacyRules } from '../../../src/groups/protocol-versions.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
@@ -17,7 +17,7 @@ import type { KnownPerson, GroupUpdate } from '../../../src/groups/core/group-up
 import { CausalOrder } from '../../../src/groups/messages/causal-order.ts';
 import { Keyring, SECRET_BYTES, shortHash, signed } from '../../../src/groups/keys/group-crypto.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
-import { encodePayload } from '../../../src/marks/payload.ts';
+import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { identityFromSeed } from '../../../src/transport/identity.ts';

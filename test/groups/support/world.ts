@@ -2,7 +2,7 @@
  * A group under faults: messages get lost or come late, links break, disks fill up, and processes die in the middle of
  * a step, while members come and are removed. Everything follows from one seed.
  */
-import type { GroupCredentials } from '../../../src/groups/keys/credentials.ts';
+import type { GroupCredentials } from '../../../src/groups/keys/group-credentials.ts';
 import * as earlierRules from '../../../src/groups/membership/legacy-rules-chunk.ts';
 import { provideLegacyRules } from '../../../src/groups/protocol-versions.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
@@ -10,7 +10,7 @@ import type { GossipMark, EventOutcome as Followed } from '../../../src/groups/c
 import type { GroupUpdate } from '../../../src/groups/core/group-update-types.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
-import { Heap } from '../../../src/tools/sim/heap.ts';
+import { MinHeap } from '../../../src/tools/sim/min-heap.ts';
 import { identityFromSeed } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';
 
@@ -73,7 +73,7 @@ class World {
   /** Messages that are on their author's disk. */
   readonly said: { readonly text: string; readonly by: Device; readonly atMs: number }[] = [];
   readonly secret: Uint8Array;
-  readonly #agenda = new Heap<() => void>();
+  readonly #agenda = new MinHeap<() => void>();
   readonly #random;
   #count = 0;
 

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { SharedMap } from '../../../src/groups/sync/shared-map.ts';
 import type { MapEntry } from '../../../src/groups/sync/shared-map.ts';
 import { shortHash, signed } from '../../../src/groups/keys/group-crypto.ts';
-import { decodePayload, encodePayload } from '../../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { LaterCircle } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { inParts, PART_BYTES } from '../../../src/groups/sync/summaries.ts';
-import { encodePayload } from '../../../src/marks/payload.ts';
+import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 
 test('summaries of any size travel in parts that fit a message, and nothing is lost', () => {
   const ids = Array.from({ length: 4_000 }, (_, i) => String(i).padStart(32, '0'));

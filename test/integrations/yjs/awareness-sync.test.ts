@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom, map } from 'rxjs';
 import { Awareness, encodeAwarenessUpdate } from 'y-protocols/awareness';
 import * as Y from 'yjs';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { Group, GroupEvent } from '../../../src/index.ts';
 import { AwarenessSync } from '../../../src/integrations/yjs/awareness-sync.ts';

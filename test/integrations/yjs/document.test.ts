@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { describe, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupCore } from '../../../src/groups/core/group-core.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';

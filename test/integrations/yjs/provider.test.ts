@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
 import * as Y from 'yjs';
-import { implementationOf } from '../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { HearsayProvider, openDoc } from '../../../src/integrations/yjs/index.ts';
 import { Friends } from '../../groups/support/friends.ts';

@@ -2,11 +2,17 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { RumorFrameWriter, HEAD_BYTES, recordOf, RUMOR, WANT } from '../../../src/runtime/exchange/wire.ts';
+import {
+  RumorFrameWriter,
+  HEAD_BYTES,
+  recordOf,
+  RUMOR,
+  WANT,
+} from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import type { Agent, AgentEvent, GossipApp, HearsayNode, NodeEvent } from '../../../src/index.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
-import { encodePayload } from '../../../src/marks/payload.ts';
+import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { decodeOverlay } from '../../../src/network/peers/overlays/overlay-codec.ts';
 import { encodeMessage } from '../../../src/network/peers/wire/messages.ts';
 import type { NodeMessage } from '../../../src/network/peers/wire/messages.ts';

@@ -1,6 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Host } from '../../../src/runtime/host/host.ts';
-import { topicOf } from '../../../src/runtime/host/open-broadcasts.ts';
+import { topicOf } from '../../../src/runtime/host/broadcast-registry.ts';
 import { checkOptions } from '../../../src/node/options.ts';
 import { NodeEvents } from '../../../src/network/peers/node-events.ts';
 import { NetworkLayer } from '../../../src/network/peers/network-layer.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
 import type { RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../src/runtime/exchange/peer.ts';
+import type { Peer } from '../../../src/runtime/exchange/peer-cursor-and-windows.ts';
 import {
   RumorFrameReader,
   RumorFrameWriter,
@@ -10,7 +10,7 @@ import {
   recordOf,
   RUMOR,
   WANT,
-} from '../../../src/runtime/exchange/wire.ts';
+} from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { Flooder } from '../../../src/runtime/broadcast/flooder.ts';
 

@@ -1,7 +1,7 @@
 /** One signature proves a run of live messages only as far as their hash chain holds. */
 import { expect, test } from '@jest/globals';
 import { concat } from '../../../src/base/util/concat.ts';
-import { contextOf } from '../../../src/groups/keys/credentials.ts';
+import { contextOf } from '../../../src/groups/keys/group-credentials.ts';
 import { Keyring, linkTo, newSecret, signed } from '../../../src/groups/keys/group-crypto.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import type { Identity } from '../../../src/transport/identity.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-view.ts';
-import { encodePayload } from '../../../src/marks/payload.ts';
+import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 
 const view = (values: Record<string, unknown>, maxBytes = 1_000): SavedValuesView =>
   new SavedValuesView(new Map(Object.entries(values).map(([key, value]) => [key, encodePayload(value)])), maxBytes);

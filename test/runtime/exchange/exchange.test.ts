@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { HEAD_BYTES } from '../../../src/runtime/exchange/wire.ts';
+import { HEAD_BYTES } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { bodyOf, idOf, settle, TestPeer } from './support/pair.ts';
 
 const long = (text: string): string => text.padEnd(2_000, '.');

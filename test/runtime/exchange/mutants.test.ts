@@ -44,7 +44,11 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
     file: 'exchange/rumor-sender.ts',
     code: 'if (slot >= 0) rumors.clearInFlight(slot, to.column);',
   },
-  { without: 'that a pal which returns catches up', file: 'exchange/peer.ts', code: 'this.next = this.cursor + 1;' },
+  {
+    without: 'that a pal which returns catches up',
+    file: 'exchange/peer-cursor-and-windows.ts',
+    code: 'this.next = this.cursor + 1;',
+  },
   {
     without: 'that the longer reach wins',
     file: 'exchange/exchange.ts',
@@ -53,12 +57,12 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   },
   {
     without: 'that absent pals are owed a longer reach',
-    file: 'exchange/peer.ts',
+    file: 'exchange/peer-cursor-and-windows.ts',
     code: 'this.cursor = Math.min(this.cursor, number - 1);',
   },
   {
     without: 'that a rumor is on disk before it is acknowledged',
-    file: 'exchange/peer.ts',
+    file: 'exchange/peer-cursor-and-windows.ts',
     code: 'Math.min(this.written, ',
     changed: 'Math.min(this.received, ',
   },
@@ -77,7 +81,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   },
   {
     without: 'that acknowledgements wait for offered rumors',
-    file: 'exchange/peer.ts',
+    file: 'exchange/peer-cursor-and-windows.ts',
     code: 'this.#openSequences.length > 0 ? this.#openSequences[0]! - 1 : this.received',
     changed: 'this.received',
   },

@@ -1,6 +1,6 @@
 /** Which strangers are of no use. Each node here refuses what begins with "invalid", and sends it all the same. */
 import { describe, expect, test } from '@jest/globals';
-import { RumorFrameWriter, recordOf } from '../../../src/runtime/exchange/wire.ts';
+import { RumorFrameWriter, recordOf } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { bodyOf, idOf, settle, TestPeer } from './support/pair.ts';
 
 const ann = (): TestPeer => new TestPeer('ann', { maxRumors: 4_096 });

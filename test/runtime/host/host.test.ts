@@ -3,7 +3,7 @@ import { MemoryLevel } from 'memory-level';
 import { Observable, Subject } from 'rxjs';
 import { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../../src/base/agent.ts';
 import type { Agent, Effect, Effects } from '../../../src/base/agent.ts';
-import { topicOf } from '../../../src/runtime/host/open-broadcasts.ts';
+import { topicOf } from '../../../src/runtime/host/broadcast-registry.ts';
 import { ADMIN, FRIEND, OUR, STRANGER, loneHost as start } from '../../support/lone-host.ts';
 import type { Level } from '../../support/lone-host.ts';
 

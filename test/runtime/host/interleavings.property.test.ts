@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import * as z from 'zod';
 import { fact, kick, leave, poke, watch } from '../../../src/base/agent.ts';
 import type { Agent } from '../../../src/base/agent.ts';
-import { RUMOR } from '../../../src/runtime/exchange/wire.ts';
+import { RUMOR } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import { withGossip } from '../../../src/wrapper/with-gossip.ts';
 import { LinkedHosts } from '../../support/linked-hosts.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import type { Seen } from '../../../src/base/agent.ts';
 import type { RumorId } from '../../../src/base/ids.ts';
-import { randomHashKey } from '../../../src/store/seen/hash-key.ts';
+import { randomHashKey } from '../../../src/store/seen/random-hash-key.ts';
 import { IdRing, MAX_IDS, hashIndex } from '../../../src/store/seen/id-ring.ts';
 import type { IdHashKey } from '../../../src/store/seen/id-ring.ts';
 import { ID_RECORD_BYTES, packSeen, unpackSeen, writeIdRecord } from '../../../src/store/seen/id-record.ts';

@@ -12,7 +12,7 @@ import {
   giantShare,
   graphOf,
 } from '../../../src/tools/sim/graph-stats.ts';
-import { Heap } from '../../../src/tools/sim/heap.ts';
+import { MinHeap } from '../../../src/tools/sim/min-heap.ts';
 import { reportLines } from '../../../src/tools/sim/report.ts';
 import { TraceHash } from '../../../src/tools/sim/trace-hash.ts';
 
@@ -96,7 +96,7 @@ describe('floods', () => {
 
 describe('the heap', () => {
   test('items come out of the heap by time, then in the order they went in', () => {
-    const heap = new Heap<string>();
+    const heap = new MinHeap<string>();
     const random = seededRandom(5);
     const given = Array.from({ length: 5_000 }, (_, order) => ({ atMs: random.below(100), order }));
     for (const { atMs, order } of given) heap.push(atMs, `${atMs} ${order}`);

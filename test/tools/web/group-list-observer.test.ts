@@ -5,7 +5,7 @@ import { HearsayError } from '../../../src/base/errors.ts';
 import type { HearsayNode } from '../../../src/node/hearsay-node.ts';
 import { GroupListObserver } from '../../../src/tools/web/group-list-observer.ts';
 import { ViewModel } from '../../../src/tools/web/view-model.ts';
-import { autoGroupName } from '../../../src/tools/web/default-chat.ts';
+import { autoGroupName } from '../../../src/tools/web/default-gossip-app.ts';
 
 const said = (id: string, at: number, more: object = {}): object => ({
   id,

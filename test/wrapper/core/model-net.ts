@@ -6,7 +6,7 @@
 import type { Seen } from '../../../src/base/agent.ts';
 import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
 import type { ExchangeIo, RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../src/runtime/exchange/peer.ts';
+import type { Peer } from '../../../src/runtime/exchange/peer-cursor-and-windows.ts';
 import {
   RumorFrameReader,
   RumorFrameWriter,
@@ -14,7 +14,7 @@ import {
   recordOf,
   RUMOR,
   WANT,
-} from '../../../src/runtime/exchange/wire.ts';
+} from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import type { Random } from '../../../src/base/random.ts';
 import { DiscreteEventQueue } from '../../../src/tools/sim/event-queue.ts';

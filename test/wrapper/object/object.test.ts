@@ -2,7 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import type { HearsayNode, ObjectApp, ObjectRules, PeerId, SharingOptions } from '../../../src/index.ts';
-import { MAX_TIP_BYTES, SNAPSHOT_EVERY, SNAPSHOT_LAG, TIP_AFTER } from '../../../src/wrapper/object/replica.ts';
+import {
+  MAX_TIP_BYTES,
+  SNAPSHOT_EVERY,
+  SNAPSHOT_LAG,
+  TIP_AFTER,
+} from '../../../src/wrapper/object/rollback-replay-object.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { befriend, next, TestNetwork } from '../../support/nodes.ts';
 import type { Remains, TestOptions } from '../../support/nodes.ts';

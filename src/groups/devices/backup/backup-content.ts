@@ -4,7 +4,14 @@
  */
 import * as z from 'zod/mini';
 import type { BackedUpFiles } from '../../attachments/backed-up-files.ts';
-import { credentialsOf, idOfGroup, isAboveV2, NEWEST_PROTOCOL, topicOf, versionOf } from '../../keys/credentials.ts';
+import {
+  credentialsOf,
+  idOfGroup,
+  isAboveV2,
+  NEWEST_PROTOCOL,
+  topicOf,
+  versionOf,
+} from '../../keys/group-credentials.ts';
 import { PENDING_LEAVE, GROUPS } from '../../invites/group-registry-agent.ts';
 import type { SavedGroup } from '../../invites/group-registry-agent.ts';
 import { isRecord } from '../../group-chunk.ts';
@@ -12,7 +19,7 @@ import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { block, blockedIn } from '../../../pals/block-list.ts';
 import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
@@ -26,7 +33,7 @@ import { parseAddress } from '../../../transport/address/address.ts';
 import { parseIp } from '../../../transport/address/ip.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
-import type { BackedUpApp } from './backup-apps.ts';
+import type { BackedUpApp } from './app-state-in-backup.ts';
 import { ME } from '../me-agent.ts';
 
 /** The database and the identity of a node, which does not have to run. */

@@ -10,19 +10,19 @@ import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { readOwnFiles, writeOwnFiles } from '../../attachments/backed-up-files.ts';
 import type { GroupOnDisk, LeftOutFile } from '../../attachments/backed-up-files.ts';
-import { idOfGroup, topicOf } from '../../keys/credentials.ts';
+import { idOfGroup, topicOf } from '../../keys/group-credentials.ts';
 import { FOLDER, GROUP, GROUPS } from '../../invites/group-registry-agent.ts';
 import type { SavedGroup } from '../../invites/group-registry-agent.ts';
 import { protocolOf } from '../../group-chunk.ts';
 import { LAST_EPHEMERAL, MAILBOX_SECRET, NEXT_NUMBER } from '../../core/saved-group.ts';
 import { authorOf } from '../../keys/group-crypto.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { markApp } from '../user-app-markers.ts';
-import { changesOf, readApps } from './backup-apps.ts';
-import type { PauseApp } from './backup-apps.ts';
+import { markApp } from '../agent-is-app-flags.ts';
+import { changesOf, readApps } from './app-state-in-backup.ts';
+import type { PauseApp } from './app-state-in-backup.ts';
 import {
   contentOf,
   groupsIn,
@@ -36,7 +36,7 @@ import {
 } from './backup-content.ts';
 import type { BackupContent, NodeOnDisk, EncodedValues } from './backup-content.ts';
 import { bytesOf, decryptBackup, encryptBackup } from './backup-file.ts';
-import { admitOffline, membersOf } from './offline-admission.ts';
+import { admitOffline, membersOf } from './admit-device-to-stopped-group.ts';
 import { badBackup, makeWords } from './backup-passphrase.ts';
 import { LAST_BACKUP_KEY } from './last-backup.ts';
 import { IS_RESTORED, ME, TRUST } from '../me-agent.ts';

@@ -1,5 +1,5 @@
 /** The time of the last backup, which a device reads without loading the rest of the backup code. */
-import { dataIn } from '../../../marks/payload.ts';
+import { dataIn } from '../../../marks/payload-cbor-codec.ts';
 import type { NodeOnDisk } from './backup-content.ts';
 
 /** The database's metadata key for the time of the last backup, in ms since 1970. */

@@ -30,7 +30,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
 import { lend } from '../../../base/util/buffer-pool.ts';
 import { isFile, MAX_FILE_BYTES, sizeOf } from '../attachment.ts';
-import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from '../chunks.ts';
+import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from '../chunk-layout-and-hashes.ts';
 import { US } from './file-eviction.ts';
 import type { StoredFile } from './file-eviction.ts';
 import { closed } from '../file-errors.ts';

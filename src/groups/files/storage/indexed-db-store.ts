@@ -8,7 +8,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { readHex } from '../../../base/ids.ts';
 import { IndexedDbLevel } from '../../../base/platform/indexed-db-level.ts';
 import { sizeOf } from '../attachment.ts';
-import { chunksOf, HASHES } from '../chunks.ts';
+import { chunksOf, HASHES } from '../chunk-layout-and-hashes.ts';
 import { US } from './file-eviction.ts';
 import type { StoredFile } from './file-eviction.ts';
 import { FileLocks } from './file-locks.ts';

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { headOf, rangeOf } from './range-request.ts';
-import type { GroupFile } from '../file-types.ts';
+import type { GroupFile } from '../file-api-interfaces.ts';
 
 /**
  * Answers a request for a file or a range of it, so an `<img>`, an `<audio>` and a `<video>` can have it as their

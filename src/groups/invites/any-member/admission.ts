@@ -9,14 +9,14 @@ import type { Effect } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
-import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../../keys/credentials.ts';
+import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../../keys/group-credentials.ts';
 import type { SavedGroup } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
-import type { AnyHandle } from '../../lifecycle/open-groups.ts';
+import type { AnyHandle } from '../../lifecycle/open-group-registry.ts';
 import { refusalOf } from '../../api/refusal-errors.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysOf, offerOf } from './link-keys.ts';
-import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './link-port.ts';
+import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
 import { keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 

@@ -5,7 +5,7 @@
 import type { Invite } from '../../../pals/invite-link.ts';
 import { Admission } from './admission.ts';
 import { LinkRedeemer } from './link-redeemer.ts';
-import type { AnyMemberLinkPort } from './link-port.ts';
+import type { AnyMemberLinkPort } from './invite-link-interfaces.ts';
 import { LinkIssuer } from './link-issuer.ts';
 
 /** One node's three roles in any-member links: as the inviter, as an admitting member, and as a newcomer. */

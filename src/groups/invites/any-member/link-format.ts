@@ -14,7 +14,7 @@ import type { Invite } from '../../../pals/invite-link.ts';
 import { isAddress, isDialable, parseAddress } from '../../../transport/address/address.ts';
 import { identityFromSeed, peerIdOf } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { isSpoken } from '../../keys/credentials.ts';
+import { isSpoken } from '../../keys/group-credentials.ts';
 import type { PeerContact } from '../group-registry-agent.ts';
 import { bytesOf } from './link-statements.ts';
 

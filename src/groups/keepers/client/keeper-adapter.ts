@@ -1,6 +1,6 @@
 /** Sends the keeper requests of a group's core, and feeds the answers back as events. I/O adapter. */
 import type { KeeperAdapterPort, KeeperRequest } from './keeper-ports.ts';
-import { keeperCode$ } from './keeper-loader.ts';
+import { keeperCode$ } from './keeper-client-lazy-import.ts';
 import type { StoreRequests } from './store-requests.ts';
 
 export class KeeperAdapter {

@@ -5,10 +5,10 @@ import type { Keyring } from '../../keys/group-crypto.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { AntiEntropy } from '../../sync/anti-entropy.ts';
 import type { Redacted, Redaction } from '../redaction/upload-index.ts';
-import type { MemberStores } from '../server/member-stores.ts';
+import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
 import type { Post, Put } from '../server/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
-import type { KeeperLinks } from './keeper-links.ts';
+import type { SharedKeeperConnections } from './shared-keeper-connections.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 
 /** A request of `KeeperSync` about one encrypted store. */
@@ -60,8 +60,8 @@ export interface GroupKeepersPort {
 
 export interface KeeperAdapterPort {
   readonly our: PeerId;
-  readonly keepers: KeeperLinks;
-  readonly members: MemberStores;
+  readonly keepers: SharedKeeperConnections;
+  readonly members: MemberHostedStores;
   isMember(peer: PeerId): boolean;
   /** Runs an event of the core. */
   runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;

@@ -6,7 +6,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { mix32 } from '../../../base/random.ts';
 import type { FormerKeepers } from './former-keepers.ts';
-import type { Keeper } from '../../group.ts';
+import type { Keeper } from '../../group-types.ts';
 import type * as KeeperCode from './keeper-chunk.ts';
 import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';

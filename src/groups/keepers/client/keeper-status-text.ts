@@ -1,7 +1,7 @@
 /**
  * The sentence that tells a user whether friends get messages while this device is offline, and what helps. Sans-I/O.
  */
-import type { Group, Keeper } from '../../group.ts';
+import type { Group, Keeper } from '../../group-types.ts';
 
 /**
  * The sentence that tells the user whether keepers will deliver their messages while this device is offline.

@@ -1,8 +1,8 @@
 /** The client side of the keeper protocol's requests: follow, read, put and close an encrypted store. I/O adapter. */
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { dataIn, encodePayload } from '../../../marks/payload.ts';
-import type { RemoteAgents } from '../../../runtime/broadcast/remote-agents.ts';
+import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
+import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
 import { CLOSE, isKeeperStoreState, PUT } from '../server/wire.ts';
 import type { Put, KeeperStoreState } from '../server/wire.ts';
 

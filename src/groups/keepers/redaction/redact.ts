@@ -4,16 +4,16 @@
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import type { KeeperLinks } from '../client/keeper-links.ts';
+import type { SharedKeeperConnections } from '../client/shared-keeper-connections.ts';
 import { REPLACE } from '../server/wire.ts';
 import { readItem } from '../client/chain-format.ts';
 import { chainWith } from '../../keys/keeper-store-keys.ts';
-import { blanked } from './delta-blanking.ts';
+import { blanked } from './erase-content-in-delta.ts';
 import { openOwn, sealOwn } from './own-item-encryption.ts';
 import type { OwnItem } from './own-item-encryption.ts';
 import type { Redacted, Redaction } from './upload-index.ts';
 
-type Links = Pick<KeeperLinks, 'read' | 'poke'>;
+type Links = Pick<SharedKeeperConnections, 'read' | 'poke'>;
 
 /** An item that this device uploaded, with its part of a delta. */
 interface Part extends OwnItem {

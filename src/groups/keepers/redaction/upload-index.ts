@@ -11,7 +11,7 @@ import { TokenBucket } from '../../../base/util/token-bucket.ts';
 import { idOf } from '../../messages/message-log.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
 import type { Upload } from '../client/remote-store-state.ts';
-import { erasableIn } from './delta-blanking.ts';
+import { erasableIn } from './erase-content-in-delta.ts';
 import { sealOwn } from './own-item-encryption.ts';
 
 /**

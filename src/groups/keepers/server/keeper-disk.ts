@@ -1,10 +1,10 @@
 /** Stores a keeper's data in the database of its node. Browser tabs never load this file. */
-import { dataIn, encodePayload } from '../../../marks/payload.ts';
+import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Store } from '../../../store/store.ts';
 import type { Agent } from '../../../base/agent.ts';
 import { keeperAgent } from './keeper-agent.ts';
 import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
-import type { MemberStores } from './member-stores.ts';
+import type { MemberHostedStores } from './member-hosted-stores.ts';
 
 /**
  * The database files each value under an agent's name. These two names hold the data that this node stores for friends
@@ -21,7 +21,7 @@ export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'a
 }
 
 /** The keeper agent that hosts stores for the members of this node's own groups. */
-export function keeperForMembers(store: Store, stores: Pick<MemberStores, 'mayUse'>): Agent {
+export function keeperForMembers(store: Store, stores: Pick<MemberHostedStores, 'mayUse'>): Agent {
   const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
   return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, storeId) => stores.mayUse(peer, storeId) });
 }

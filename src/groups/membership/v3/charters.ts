@@ -3,7 +3,7 @@
  * signing"). Sans-I/O.
  */
 import type { Charter, SignedStatement, Succession } from '../statement-types.ts';
-import type { RoleTerms } from './authority.ts';
+import type { RoleTerms } from './signing-permissions.ts';
 import { V3State } from './evaluation.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';

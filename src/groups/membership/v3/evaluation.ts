@@ -9,7 +9,7 @@ import { lastOf } from '../membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from '../membership-state.ts';
 import { CREATION } from '../statement-types.ts';
 import type { Charter, Release, Removal, Restriction, SignedStatement, Succession } from '../statement-types.ts';
-import { Authority } from './authority.ts';
+import { SigningPermissions } from './signing-permissions.ts';
 import { byId } from './grant-tree.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 import { isRemoval, kindOf, retainedOf, standingOf } from './per-person-evaluation.ts';
@@ -57,7 +57,7 @@ export class V3State implements MembershipState {
    * accepted.
    */
   readonly proposals: readonly SignedStatement<Succession>[];
-  authority: Authority;
+  authority: SigningPermissions;
   readonly #discarded = new Set<string>();
   /** The removals that count, by the id of each grant that they end. */
   readonly #removals = new Map<string, SignedStatement<Removal>[]>();
@@ -72,7 +72,7 @@ export class V3State implements MembershipState {
     const succession = pins && (tree.statements.get(reign)!.statement as Succession);
     const owner = tree.grants.get(succession?.owner ?? CREATION)!;
     const terms = { reign: pins ? reign : CREATION, owner, admins: new Set<GrantNode>(), inviters: 'members' as const };
-    this.authority = new Authority(tree, terms, (person) => this.openRestrictionsOf(person));
+    this.authority = new SigningPermissions(tree, terms, (person) => this.openRestrictionsOf(person));
     this.#pin(pins ?? [], succession?.voids ?? []);
     this.#takeTurn(owner);
     this.#adopt(succession);

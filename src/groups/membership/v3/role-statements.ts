@@ -6,7 +6,7 @@ import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { MembershipLog, MemberRole } from '../membership-log.ts';
 import type { InvitePolicy, Statement } from '../statement-types.ts';
-import type { RoleTerms } from './authority.ts';
+import type { RoleTerms } from './signing-permissions.ts';
 import type { V3State } from './evaluation.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';

@@ -15,8 +15,8 @@ import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { dataIn, encodePayload, viewBytes } from '../../../marks/payload.ts';
-import { tagOf } from '../../keys/credentials.ts';
+import { dataIn, encodePayload, viewBytes } from '../../../marks/payload-cbor-codec.ts';
+import { tagOf } from '../../keys/group-credentials.ts';
 import { bodyOf, isTakeBack } from '../message-log.ts';
 import type { Entry } from '../message-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
@@ -30,7 +30,7 @@ import {
 } from '../../keys/group-crypto.ts';
 import { COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire.ts';
 import type { MessageCodec } from '../wire.ts';
-import { isNamedBy } from './take-back-coverage.ts';
+import { isNamedBy } from './take-back-target-matcher.ts';
 
 /** The values of the byte after a header, which says whether the content or a take-back follows. */
 const CONTENT = 0;

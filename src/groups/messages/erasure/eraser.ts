@@ -1,6 +1,6 @@
 /**
  * Erases the content of messages that were taken back, whether the message or its take-back arrives first.
- * `message-store.ts` stores the result, and `take-back-coverage.ts` has the rule.
+ * `message-store.ts` stores the result, and `take-back-target-matcher.ts` has the rule.
  *
  * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
  * take-back that other members accept. An erased entry whose take-back stops being valid becomes a gap again, so no
@@ -16,7 +16,7 @@ import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
 import { APP_VALUES, ERASED_FILES } from '../../core/saved-group.ts';
 import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-content-format.ts';
-import { isSamePerson, TakeBackCoverage } from './take-back-coverage.ts';
+import { isSamePerson, TakeBackTargetMatcher } from './take-back-target-matcher.ts';
 
 /**
  * The database key of an index, by author, of the entries that are or carry a take-back. With it, opening a group need
@@ -56,7 +56,7 @@ export class Eraser {
    */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
-  #index: TakeBackCoverage | undefined;
+  #index: TakeBackTargetMatcher | undefined;
   /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
   readonly #due: Entry[] = [];
   /**
@@ -187,7 +187,7 @@ export class Eraser {
   #apply(takeBacks: readonly Entry[]): void {
     if (takeBacks.length === 0) return;
     const { log, members } = this.#port;
-    const index = new TakeBackCoverage(takeBacks);
+    const index = new TakeBackTargetMatcher(takeBacks);
     for (const device of this.#devicesBeside(takeBacks))
       for (const entry of log.messagesBy(device)) {
         const takeBack = entry.takeBack === undefined ? index.covering(entry, members.members) : undefined;
@@ -256,8 +256,8 @@ export class Eraser {
     return former === undefined ? [person] : [person, former.person];
   }
 
-  get #takeBacks(): TakeBackCoverage {
-    return (this.#index ??= new TakeBackCoverage(
+  get #takeBacks(): TakeBackTargetMatcher {
+    return (this.#index ??= new TakeBackTargetMatcher(
       [...this.#holderEntries, ...this.#port.tombstones()].flatMap((entry) => takeBackIn(entry) ?? []),
     ));
   }

@@ -9,7 +9,7 @@ import { isPeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
-import { decodePayload, encodePayload } from '../../../marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import { MAX_ADDRESS_LENGTH, parseAddress } from '../../../transport/address/address.ts';
 import { MAX_RECORD_LIFE_MS } from './address-record.ts';

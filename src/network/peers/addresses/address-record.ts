@@ -2,7 +2,7 @@
  * Signed address records: where a peer says it can be dialled (docs/protocol/links.md#address-records). Other peers
  * forward them, so each is self-certifying.
  *
- *     id 32 · signature 64 · [seq, expiresMs, dialable, addresses] as a payload (marks/payload.ts)
+ *     id 32 · signature 64 · [seq, expiresMs, dialable, addresses] as a payload (marks/payload-cbor-codec.ts)
  *
  * The signature is Ed25519 over a domain tag and that payload. Future versions may add items, and other forms of
  * addresses. A reader ignores those, and forwards the record unchanged.
@@ -12,7 +12,7 @@ import { concat } from '../../../base/util/concat.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { ID_BYTES } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { decodePayload, encodePayload } from '../../../marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { isAddress, parseAddress } from '../../../transport/address/address.ts';
 import { peerIdOf, verify } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';

@@ -11,7 +11,7 @@ import { mayBeFirewalled, reachOf } from './reachability.ts';
 import type { Reach } from './reachability.ts';
 import type { PortMappings } from './port-mappings.ts';
 
-const load = /* @__PURE__ */ lazily(() => import('./listening-chunk.ts'));
+const load = /* @__PURE__ */ lazily(() => import('./listen-for-connections-chunk.ts'));
 
 export interface DirectAddressesConfig {
   readonly listen: readonly string[];

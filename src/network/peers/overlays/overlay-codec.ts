@@ -7,7 +7,7 @@ import { Buffer } from '#platform';
 import * as z from 'zod/mini';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { decodePayload, encodePayload } from '../../../marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { MAX_CONTACTS } from '../../hyparview/config.ts';
 import type { OverlayContact, OverlayMessage, Priority } from '../../hyparview/messages.ts';
 import { MAX_RECORD_BYTES } from '../addresses/address-record.ts';

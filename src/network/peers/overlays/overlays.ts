@@ -5,7 +5,7 @@
  */
 import { monotonicClock } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { topicOf } from '../../../runtime/host/open-broadcasts.ts';
+import { topicOf } from '../../../runtime/host/broadcast-registry.ts';
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';

@@ -6,7 +6,11 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
-import { INTRODUCE_MS, Introductions, PROBE_STRANGER_MS } from '../../hyparview/contacts/introductions.ts';
+import {
+  INTRODUCE_MS,
+  RendezvousIntroducer,
+  PROBE_STRANGER_MS,
+} from '../../hyparview/contacts/rendezvous-introducer.ts';
 import type { OverlayContact } from '../../hyparview/messages.ts';
 
 export interface RendezvousPort {
@@ -43,7 +47,7 @@ const MAX_INTRODUCERS = 256;
 
 export class Rendezvous {
   readonly #port: RendezvousPort;
-  readonly #introductions = new Introductions();
+  readonly #introductions = new RendezvousIntroducer();
   /** Peers that this node has asked for introductions, with a Seek, on their current link. */
   readonly #asked = new Set<PeerId>();
   /**

@@ -6,7 +6,7 @@
 import { Buffer } from '#platform';
 import { ID_BYTES } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { TextCache } from '../../../marks/text-cache.ts';
+import { Utf8DecodeCache } from '../../../marks/utf8-decode-cache.ts';
 import { MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
@@ -68,7 +68,7 @@ export const TOPIC_NAME_BYTES = 16;
 
 const utf8 = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** A cache of decoded marks. Nearly all messages have a mark, and most have the same few. */
-const knownMarks = /* @__PURE__ */ new TextCache(decodeText);
+const knownMarks = /* @__PURE__ */ new Utf8DecodeCache(decodeText);
 
 /** The longest reason in a refusal or a Kick, in bytes of UTF-8 (our choice). */
 const MAX_REASON_BYTES = 256;

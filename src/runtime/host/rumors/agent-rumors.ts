@@ -8,23 +8,23 @@
 import type { Effect, PublishEffect, ReadRumor, Report, Seen } from '../../../base/agent.ts';
 import { Alarm } from '../../../base/util/alarm.ts';
 import { Exchange } from '../../exchange/exchange.ts';
-import type { Peer } from '../../exchange/peer.ts';
+import type { Peer } from '../../exchange/peer-cursor-and-windows.ts';
 import { metricsOf, waitingFor } from '../../exchange/delivery-diagnostics.ts';
 import type { RumorRoute } from '../../exchange/delivery-diagnostics.ts';
-import type { Explanation, PeerExplanation, Trace } from '../../../base/delivery-explanation.ts';
+import type { Explanation, PeerExplanation, Trace } from '../../../base/delivery-trace-types.ts';
 import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';
 import type { PeerMetrics } from '../../../base/metrics.ts';
-import { randomHashKey } from '../../../store/seen/hash-key.ts';
+import { randomHashKey } from '../../../store/seen/random-hash-key.ts';
 import type { SavedAgent } from '../../../store/store.ts';
 import { overloaded } from '../agent/errors.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
-import type { RemoteWatch } from '../../broadcast/remote-agents.ts';
+import type { RemoteWatch } from '../../broadcast/remote-agent-interfaces.ts';
 import { ExchangeIoAdapter } from './exchange-io-adapter.ts';
 import type { AgentRumorsPort } from './exchange-io-adapter.ts';
 import { DisconnectedSubscribers } from './disconnected-subscribers.ts';
-import { AckBarrier } from './ack-barrier.ts';
+import { ShutdownAckBarrier } from './shutdown-ack-barrier.ts';
 import { explain } from './explain-delivery.ts';
 import type { ExplainPort } from './explain-delivery.ts';
 import { readLog } from './recover-exchange.ts';
@@ -85,7 +85,7 @@ export class AgentRumors {
   #published: PublishedReport[] = [];
   /** Callbacks that wait until the agent has handled all rumors up to `number`. */
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
-  readonly #flushes = new Set<AckBarrier>();
+  readonly #flushes = new Set<ShutdownAckBarrier>();
   readonly #disconnected = new DisconnectedSubscribers();
   /** For each subscriber, the rumor number after which its subscription begins. Set by {@link admit}. */
   readonly #greetedTo = new WeakMap<Subscriber, number>();
@@ -170,7 +170,7 @@ export class AgentRumors {
    *   including those whose link broke recently
    */
   flush(nudge: (peer: PeerId) => void, done: () => void): () => ReadonlyMap<PeerId, number> {
-    const flush = new AckBarrier(this.#exchange, nudge, done);
+    const flush = new ShutdownAckBarrier(this.#exchange, nudge, done);
     if (flush.advance()) done();
     else this.#flushes.add(flush);
     return () =>

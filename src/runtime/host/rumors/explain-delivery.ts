@@ -2,7 +2,7 @@
  * `app.explain`: combines the diagnostics of the exchange and the wrapper into how a message arrived, and why some
  * peers did not get it. Sans-I/O.
  */
-import type { Explanation, PeerExplanation, WhyNot } from '../../../base/delivery-explanation.ts';
+import type { Explanation, PeerExplanation, WhyNot } from '../../../base/delivery-trace-types.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { RumorRoute } from '../../exchange/delivery-diagnostics.ts';
 

@@ -8,7 +8,7 @@ import type { CommitCallback, SavedAgent, Store } from '../../../store/store.ts'
 import { overloaded } from '../agent/errors.ts';
 import type { EndedEvent } from '../agent/event.ts';
 import { effectList } from './check-effects.ts';
-import { GroupCommit } from './group-commit.ts';
+import { TurnCommitBatcher } from './turn-commit-batcher.ts';
 import { SavedValuesView } from '../../broadcast/saved-values-view.ts';
 import { Timers } from './timers.ts';
 import { CheckedSave, transaction } from './transaction.ts';
@@ -27,13 +27,13 @@ export class AgentState {
   readonly #name: string;
   readonly #port: AgentStatePort;
   readonly #timers: Timers;
-  readonly #commits: GroupCommit;
+  readonly #commits: TurnCommitBatcher;
   #saved: SavedValuesView;
 
   /**
    * @param fire called when a timer is due. Before running the agent's `onWake`, check with {@link wake} that the timer
    *   was not replaced or cancelled meanwhile
-   * @param ended called for each event once its commit has succeeded or failed. See {@link GroupCommit}
+   * @param ended called for each event once its commit has succeeded or failed. See {@link TurnCommitBatcher}
    */
   constructor(
     name: string,
@@ -46,7 +46,7 @@ export class AgentState {
     this.#name = name;
     this.#port = port;
     this.#timers = new Timers(clock, fire);
-    this.#commits = new GroupCommit(name, store, limits, keepsRumors, ended, (report) => port.report(report));
+    this.#commits = new TurnCommitBatcher(name, store, limits, keepsRumors, ended, (report) => port.report(report));
     this.#saved = new SavedValuesView(state?.saved ?? new Map(), limits.maxSavedBytes);
   }
 

@@ -2,7 +2,7 @@
 import type { CountReport, Effect, FactEffect, PublishEffect } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { isReserved } from '../../../marks/reserved-paths.ts';
-import { encodePayload } from '../../../marks/payload.ts';
+import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Remembered, ValueChange, TimerChange } from '../../../store/store.ts';
 
 export type OutgoingEffect =

@@ -3,7 +3,7 @@
  */
 import type { Mark, MarkedData } from '../../../base/agent.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import { encodeToSend } from '../../../marks/payload.ts';
+import { encodeToSend } from '../../../marks/payload-cbor-codec.ts';
 
 /**
  * The bytes by which a payload on a link may exceed `limits.maxPayloadBytes`, so that the largest rumor still fits when

@@ -4,7 +4,7 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline';
 import type { Interface } from 'node:readline';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-input.ts';
+import { textStream } from '../input-text-decoding.ts';
 
 export class LineEditor {
   /** The lines of standard input. */

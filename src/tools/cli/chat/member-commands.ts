@@ -1,6 +1,6 @@
 /** The chat's commands about members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
-import type { Person } from '../../../groups/group.ts';
-import type { ChatGroup } from '../../../node/control/chat-group-access.ts';
+import type { Person } from '../../../groups/group-types.ts';
+import type { ChatGroup } from '../../../node/control/chat-command-group-api.ts';
 import { unheardText } from '../../web/group-texts.ts';
 import { findPerson } from './find-person.ts';
 

@@ -4,7 +4,7 @@ import { join, parse } from 'node:path';
 import { from, lastValueFrom, mergeMap } from 'rxjs';
 import { attachmentsIn } from '../../../groups/files/attachment.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
-import type { ChatGroup } from '../../../node/control/chat-group-access.ts';
+import type { ChatGroup } from '../../../node/control/chat-command-group-api.ts';
 import { payloadText } from '../../../base/util/payload-text.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** The chat's commands about roles, and its notices when roles change. */
-import type { Person } from '../../../groups/group.ts';
-import type { ChatGroup, ChatPeople } from '../../../node/control/chat-group-access.ts';
+import type { Person } from '../../../groups/group-types.ts';
+import type { ChatGroup, ChatPeople } from '../../../node/control/chat-command-group-api.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../web/role-texts.ts';
 import { TAKE_OVER, unheardReaderText, UPGRADE, UPGRADED } from '../../web/role-texts.ts';
 import { ID_DIGITS, findPerson } from './find-person.ts';

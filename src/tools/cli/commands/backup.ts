@@ -12,15 +12,15 @@ import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { expectPersonName } from '../../../node/options.ts';
 import { leftOutText, stillThereText } from '../../web/group-texts.ts';
-import { homeDirOption, jsonOption } from '../arguments.ts';
-import type { CommonOptions } from '../arguments.ts';
+import { homeDirOption, jsonOption } from '../shared-command-options.ts';
+import type { CommonOptions } from '../shared-command-options.ts';
 import { formatTime } from '../chat/format-time.ts';
 import { ask, isRunning, startCommandFor } from '../control-client.ts';
 import { saveName, readName } from '../display-name.ts';
 import { writeNewFile } from '../create-private-file.ts';
 import { line, note, print, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-input.ts';
+import { textStream } from '../input-text-decoding.ts';
 import { idOf } from './id-status-peers.ts';
 
 /** The number of words in a backup's passphrase. */

@@ -1,6 +1,6 @@
 /** Registers `hearsay chat` and its options. The chat itself is loaded on demand. */
 import type { Command } from 'commander';
-import { groupProtocolOption, homeDirOption, hostOption, jsonOption, portOption } from '../arguments.ts';
+import { groupProtocolOption, homeDirOption, hostOption, jsonOption, portOption } from '../shared-command-options.ts';
 import type { ChatOptions } from '../chat/chat.ts';
 import type { Terminal } from '../terminal.ts';
 

@@ -1,6 +1,6 @@
 /** Formats the output of `hearsay status`: the whole node on one screen. */
 import type { AppMetrics, Link } from '../../../base/metrics.ts';
-import type { PalOutlook } from '../../../node/control/control-port.ts';
+import type { PalOutlook } from '../../../node/control/control-socket-node-interface.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { printable } from '../terminal.ts';
 import { settingText } from './config.ts';

@@ -1,8 +1,8 @@
 /** `hearsay invite` and `uninvite`: create and revoke invites on a running node. */
 import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
-import { homeDirOption, jsonOption, parseNumber } from '../arguments.ts';
-import type { CommonOptions } from '../arguments.ts';
+import { homeDirOption, jsonOption, parseNumber } from '../shared-command-options.ts';
+import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { showCode } from '../qr-code.ts';
 import { note, print } from '../terminal.ts';

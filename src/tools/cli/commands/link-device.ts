@@ -9,8 +9,8 @@ import { createNode } from '../../../node/create-node.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { DeviceLinkPrompts } from '../../../node/control/device-link-prompts.ts';
 import type { LinkAnswer, DeviceLinkUpdate } from '../../../node/control/device-link-prompts.ts';
-import { hostOption, homeDirOption, jsonOption, portOption } from '../arguments.ts';
-import type { CommonOptions } from '../arguments.ts';
+import { hostOption, homeDirOption, jsonOption, portOption } from '../shared-command-options.ts';
+import type { CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
 import { saveName, readName } from '../display-name.ts';
@@ -18,7 +18,7 @@ import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-input.ts';
+import { textStream } from '../input-text-decoding.ts';
 import { newDeviceText } from './backup.ts';
 
 interface LinkOptions extends CommonOptions {

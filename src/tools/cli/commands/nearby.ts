@@ -3,12 +3,12 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { Greeted, NearbyPerson } from '../../../network/nearby/nearby-types.ts';
-import { homeDirOption } from '../arguments.ts';
-import type { CommonOptions } from '../arguments.ts';
+import { homeDirOption } from '../shared-command-options.ts';
+import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { line, note, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textStream } from '../text-input.ts';
+import { textStream } from '../input-text-decoding.ts';
 
 const POLL_MS = 1_000;
 

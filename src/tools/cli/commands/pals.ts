@@ -1,7 +1,7 @@
 /** `hearsay pals`: adds, removes and lists the pals of a running node. */
 import type { Command } from 'commander';
-import { homeDirOption, jsonOption } from '../arguments.ts';
-import type { CommonOptions } from '../arguments.ts';
+import { homeDirOption, jsonOption } from '../shared-command-options.ts';
+import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { isMeantAsLink } from '../../../node/control/socket-path.ts';
 import type { PalRelation, PalRow } from '../../../node/control/request-handler.ts';

@@ -3,7 +3,7 @@ import { realpath } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
 import { expectPersonName } from '../../../node/options.ts';
-import { hostOption, parseNumber } from '../arguments.ts';
+import { hostOption, parseNumber } from '../shared-command-options.ts';
 import { isPort, listenOptions, MAX_PORT } from '../listen-options.ts';
 import { line, note } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';

@@ -13,10 +13,10 @@ import {
 } from '../../sim/index.ts';
 import type { Scenario, SimulateOptions, SimulationResult } from '../../sim/index.ts';
 import { reportLines } from '../../sim/report.ts';
-import { jsonOption, parseNumber, parseNumbers } from '../arguments.ts';
+import { jsonOption, parseNumber, parseNumbers } from '../shared-command-options.ts';
 import { note, print, showsColours } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { textOf } from '../text-input.ts';
+import { textOf } from '../input-text-decoding.ts';
 
 /** Runs a scenario, in this thread or another. */
 export type Simulator = (scenario: Scenario, options: SimulateOptions) => SimulationResult | Promise<SimulationResult>;

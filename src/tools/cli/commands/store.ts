@@ -5,11 +5,11 @@
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
-import { homeDirOption } from '../arguments.ts';
-import type { CommonOptions } from '../arguments.ts';
+import { homeDirOption } from '../shared-command-options.ts';
+import type { CommonOptions } from '../shared-command-options.ts';
 import { line, plainJson } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { expectWholeLine, textStream } from '../text-input.ts';
+import { expectWholeLine, textStream } from '../input-text-decoding.ts';
 
 interface SeenOptions extends CommonOptions {
   readonly topic: string;

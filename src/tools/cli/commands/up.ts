@@ -1,7 +1,14 @@
 /** Registers `hearsay up` and its options. The command itself is loaded on demand. */
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { dirOption, groupProtocolOption, jsonOption, parseNumber, parsePass, portOption } from '../arguments.ts';
+import {
+  dirOption,
+  groupProtocolOption,
+  jsonOption,
+  parseNumber,
+  parsePass,
+  portOption,
+} from '../shared-command-options.ts';
 import type { Terminal } from '../terminal.ts';
 import type { UpOptions } from '../up/options.ts';
 

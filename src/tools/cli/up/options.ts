@@ -8,11 +8,11 @@ import { rtcTransport } from '../../../transport/rtc/rtc-transport.ts';
 import type { WsTransportOptions } from '../../../transport/ws/options.ts';
 import { wsTransport } from '../../../transport/ws/ws.ts';
 import { friendPage } from '../../web/server/friend-page.ts';
-import { DEFAULT_CHAT } from '../../web/default-chat.ts';
+import { DEFAULT_CHAT } from '../../web/default-gossip-app.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen-options.ts';
 import { readName } from '../display-name.ts';
-import { passwordOf, textOf } from '../text-input.ts';
+import { passwordOf, textOf } from '../input-text-decoding.ts';
 import { MAX_PERIOD_S } from './settings-agent.ts';
 
 export interface UpOptions {

@@ -9,7 +9,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { GOSSIP_CONFIG_MARK } from '../../../marks/reserved-paths.ts';
 import { MAX_MEMBERS } from '../../../network/peers/network-layer.ts';
-import { CONFIG_PATH } from '../../../node/topics/admin-config-read.ts';
+import { CONFIG_PATH } from '../../../node/topics/serve-config-to-admins.ts';
 
 export interface UpSettings {
   /** Seconds between random messages, 0 for none. */

@@ -5,13 +5,13 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { firstValueFrom, merge, ReplaySubject, tap, timer } from 'rxjs';
 import { HearsayError } from '../../../base/errors.ts';
-import { implementationOf } from '../../../base/util/facade.ts';
+import { implementationOf } from '../../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import type { GossipApp } from '../../../node/app.ts';
+import type { GossipApp } from '../../../node/app-handle.ts';
 import { controlPath } from '../../../node/control/socket-path.ts';
-import { UP } from '../../../node/control/control-port.ts';
-import type { PageAddress } from '../../../node/control/control-port.ts';
-import { CONNECT_LIST, friendName } from '../../../node/control/friend-name.ts';
+import { UP } from '../../../node/control/control-socket-node-interface.ts';
+import type { PageAddress } from '../../../node/control/control-socket-node-interface.ts';
+import { CONNECT_LIST, friendName } from '../../../node/control/friend-display-name.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { Node } from '../../../node/node.ts';
@@ -22,7 +22,7 @@ import { saveName } from '../display-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
-import { encodingWarning, expectWholeLine, textStream } from '../text-input.ts';
+import { encodingWarning, expectWholeLine, textStream } from '../input-text-decoding.ts';
 import { openInBrowser } from './open-browser.ts';
 import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
@@ -120,7 +120,7 @@ class UpSession {
     const isBrief = web !== undefined && this.#terminal.output.isTTY === true && verbose !== true && json !== true;
     // Load the web page's code before the app runs. The app's first messages arrive at once, and the page would miss
     // them during the import.
-    const pages = web === undefined ? undefined : await import('../../web/server/show-page.ts');
+    const pages = web === undefined ? undefined : await import('../../web/server/start-page-server.ts');
     const app = await this.#runTopic();
     const page = pages?.showPage(node, { app, practise: true, ...(web !== true && { port: web }) });
     if (!isBrief) this.#report.started(node, this.#dir, dir !== undefined);

@@ -10,7 +10,7 @@ import type { Random } from '../../../base/random.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import { expectShare } from '../option-checks.ts';
 import type { FriendGraph } from '../gossip/friend-graph-models.ts';
-import { randomLatency } from '../gossip/latencies.ts';
+import { randomLatency } from '../gossip/latency-model.ts';
 import { DeliveryLog } from './delivery-log.ts';
 import type { MessageSource, MessageDelivery } from './delivery-log.ts';
 import type { SimulateAppOptions, Simulation } from './simulation-types.ts';

@@ -13,7 +13,7 @@ import type { AnyLinks, SearchResult } from '../../../transport/links/links.ts';
 import type { LinksOptions } from '../../../transport/links/options.ts';
 import { unreachable } from '../../../transport/transport.ts';
 import type { Connection, Listening } from '../../../transport/transport.ts';
-import type { Latency } from '../gossip/latencies.ts';
+import type { Latency } from '../gossip/latency-model.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /** The one-way latencies that setting up a link takes: two round trips, for the socket and the handshake. */

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import { Heap } from '../heap.ts';
+import { MinHeap } from '../min-heap.ts';
 
 /** The virtual start time: 2026-01-01T00:00Z. */
 const START_MS = 1_767_225_600_000;
@@ -22,7 +22,7 @@ interface ScheduledEvent {
 }
 
 export class VirtualTime {
-  readonly #queue = new Heap<ScheduledEvent>();
+  readonly #queue = new MinHeap<ScheduledEvent>();
   /** Events scheduled at the current instant, which `#advance` sorts into the queue. */
   #new: ScheduledEvent[] = [];
   #nowMs = 0;

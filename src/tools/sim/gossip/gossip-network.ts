@@ -10,7 +10,7 @@ import { DiscreteEventQueue } from '../event-queue.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { FriendGraph } from './friend-graph-models.ts';
-import type { Latency } from './latencies.ts';
+import type { Latency } from './latency-model.ts';
 import { GossipNode } from './gossip-node.ts';
 import type { GossipEnvironment } from './gossip-node.ts';
 import { SimulatedRumor } from './simulated-rumor.ts';

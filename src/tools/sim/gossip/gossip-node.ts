@@ -4,8 +4,8 @@
  */
 import { Exchange } from '../../../runtime/exchange/exchange.ts';
 import type { ExchangeIo, RelayTerms } from '../../../runtime/exchange/exchange.ts';
-import type { Peer } from '../../../runtime/exchange/peer.ts';
-import { RumorFrameReader, LOST, RUMOR } from '../../../runtime/exchange/wire.ts';
+import type { Peer } from '../../../runtime/exchange/peer-cursor-and-windows.ts';
+import { RumorFrameReader, LOST, RUMOR } from '../../../runtime/exchange/rumor-frame-format.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
 import { MAX_HOPS } from '../../../wrapper/config.ts';

@@ -5,7 +5,7 @@
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
-import { KnownPeers } from '../../../wrapper/core/known-peers.ts';
+import { HearTellPeerPolicy } from '../../../wrapper/core/hear-tell-peer-policy.ts';
 import type { GossipEffect, Input, Timer } from '../../../wrapper/core/inputs-and-effects.ts';
 import type { SimulatedRumor } from './simulated-rumor.ts';
 
@@ -30,7 +30,7 @@ export interface NodeSetup {
 
 export class UrbitReference {
   readonly #self: NodeSetup;
-  readonly #circle: KnownPeers;
+  readonly #circle: HearTellPeerPolicy;
   /** The rumors delivered to the agent. `#shared` has those published or forwarded. Neither set is ever pruned. */
   readonly #memory: Set<RumorId> = new Set();
   readonly #shared: Set<RumorId> = new Set();
@@ -41,7 +41,7 @@ export class UrbitReference {
 
   constructor(self: NodeSetup) {
     this.#self = self;
-    this.#circle = new KnownPeers(self.our);
+    this.#circle = new HearTellPeerPolicy(self.our);
   }
 
   step(input: Input<SimulatedRumor>): readonly Effect[] {

@@ -5,7 +5,7 @@
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
-import { RelayNetwork } from '../gossip/relay-network.ts';
+import { CircuitRelayNetwork } from '../gossip/circuit-relay-network.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
@@ -43,7 +43,10 @@ export function runRelays(options: ScenarioOptions): ScenarioOutcome<DoorsFigure
   const friends = topologyOf(options, graph, random.fork('friends')).targets;
   const rng = random.fork('doors');
   const all = friends.map((_, node) => node);
-  const relayNetwork = new RelayNetwork(friends, new Set(sample(all, Math.round(options.dialable * nodes), rng)));
+  const relayNetwork = new CircuitRelayNetwork(
+    friends,
+    new Set(sample(all, Math.round(options.dialable * nodes), rng)),
+  );
   const before = linkedShare(relayNetwork, false);
   relayNetwork.runFor(SETTLED_MS);
   const linked = linkedShare(relayNetwork);
@@ -66,7 +69,7 @@ export function runRelays(options: ScenarioOptions): ScenarioOutcome<DoorsFigure
   };
 }
 
-function linkedShare(relayNetwork: RelayNetwork, countsRelayed = true): number {
+function linkedShare(relayNetwork: CircuitRelayNetwork, countsRelayed = true): number {
   const friendships = relayNetwork.friendships();
   return (
     friendships.filter(({ relay }) => relay === undefined || (countsRelayed && relay !== null)).length /
@@ -77,7 +80,7 @@ function linkedShare(relayNetwork: RelayNetwork, countsRelayed = true): number {
 /** Publishes sample messages, and counts the traffic through each relay. @returns the bytes, scaled to one day */
 function relayedBytes(
   { seed, hops = DEFAULT_HOPS, messages, progress }: ScenarioOptions,
-  relayNetwork: RelayNetwork,
+  relayNetwork: CircuitRelayNetwork,
   size: number,
 ): { readonly traceHash: string; readonly bytes: ReadonlyMap<NodeIndex, number> } {
   const random = seededRandom(seed).fork('talk');

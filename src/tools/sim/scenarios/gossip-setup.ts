@@ -6,7 +6,7 @@ import { gossipConfig, MAX_HOPS } from '../../../wrapper/config.ts';
 import type { GossipConfig, Whos } from '../../../wrapper/config.ts';
 import { combined, holmeKim, randomRegular, smallWorld } from '../gossip/friend-graph-models.ts';
 import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
-import { randomLatency } from '../gossip/latencies.ts';
+import { randomLatency } from '../gossip/latency-model.ts';
 import { GossipNetwork } from '../gossip/gossip-network.ts';
 import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { grownNetwork } from './scenario-setup.ts';

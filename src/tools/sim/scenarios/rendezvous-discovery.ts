@@ -3,7 +3,11 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { shouldProbeStranger } from '../../../network/hyparview/contacts/probe-selection.ts';
-import { INTRODUCE_MS, Introductions, PROBE_STRANGER_MS } from '../../../network/hyparview/contacts/introductions.ts';
+import {
+  INTRODUCE_MS,
+  RendezvousIntroducer,
+  PROBE_STRANGER_MS,
+} from '../../../network/hyparview/contacts/rendezvous-introducer.ts';
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { OverlayInput } from '../../../network/hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
@@ -71,7 +75,7 @@ export function runStrangers(options: ScenarioOptions): ScenarioOutcome<Stranger
   const topicCount = Math.max(1, Math.floor(nodes / TOPIC_SIZE));
   const order = sample([...Array(nodes).keys()], nodes, random);
   const topicOf = (node: NodeIndex): number => order[node]! % topicCount;
-  const introductions = new Introductions();
+  const introductions = new RendezvousIntroducer();
   let isIntroducing = false;
   let tried = 0;
 

@@ -5,7 +5,7 @@
 import { FreeRiderDetector } from '../../../runtime/exchange/free-riders.ts';
 import type { Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
-import { Heap } from '../heap.ts';
+import { MinHeap } from '../min-heap.ts';
 import { Latencies } from '../latencies.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { grownNetwork } from './scenario-setup.ts';
@@ -112,7 +112,7 @@ class Floods {
 
   #flood(author: NodeIndex, around: ReadonlyMap<NodeIndex, readonly NodeIndex[]>): number {
     const heardMs = new Map<NodeIndex, number>();
-    const heap = new Heap<NodeIndex>();
+    const heap = new MinHeap<NodeIndex>();
     heap.push(0, author);
     while (heap.nextMs !== Infinity) {
       const nowMs = heap.nextMs;

@@ -1,9 +1,9 @@
 /** The web page's root component, and its keyboard shortcuts. */
 import type { VNode } from 'preact';
 import { Newcomer } from './panels/devices.tsx';
-import { Details } from './panels/details.tsx';
+import { Details } from './panels/selection-details-panel.tsx';
 import { Invite, inviting } from './panels/invite.tsx';
-import { Heading } from './graph/audience-heading.tsx';
+import { Heading } from './graph/message-recipients-heading.tsx';
 import { PeopleGraph } from './graph/people-graph.tsx';
 import { StatsTable } from './graph/stats-table.tsx';
 import { show, shown } from './graph/propagation-playback.ts';

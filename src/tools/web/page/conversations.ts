@@ -2,7 +2,7 @@
 import { computed, effect, signal } from '@preact/signals';
 import type { ReadonlySignal, Signal } from '@preact/signals';
 import type { GroupView, MessageView } from '../page-protocol.ts';
-import { autoGroupCreatedMs } from '../default-chat.ts';
+import { autoGroupCreatedMs } from '../default-gossip-app.ts';
 import { show } from './graph/propagation-playback.ts';
 import { all, demoGraph, drafts, groups, messages, myId, nameOf, person, conversation, announcement } from './state.ts';
 import { list } from './format.ts';

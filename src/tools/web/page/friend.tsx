@@ -15,7 +15,7 @@ import { gossiper } from '../../../node/topics/text-line-agent.ts';
 import { MessageArchive } from '../message-archive.ts';
 import { DisplayNames } from '../display-names.ts';
 import { NodeBackend } from '../node-backend.ts';
-import { DEFAULT_CHAT } from '../default-chat.ts';
+import { DEFAULT_CHAT } from '../default-gossip-app.ts';
 import { App, listenToKeys } from './app.tsx';
 import { hostName, me, setBackend, applyUpdate } from './state.ts';
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { save } from '../../../base/agent.ts';
 import type { Agent } from '../../../base/agent.ts';
-import type { PageAddress } from '../../../node/control/control-port.ts';
+import type { PageAddress } from '../../../node/control/control-socket-node-interface.ts';
 
 const KEY_BYTES = 16;
 export const KEY = '/key';

@@ -2,7 +2,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import { primitives } from '../../../../src/base/crypto/index.ts';
-import { implementationOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import { createIdentity, createNode } from '../../../../src/index.ts';
 import { newDir } from '../../../tools/cli/processes.ts';

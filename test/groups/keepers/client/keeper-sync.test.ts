@@ -7,7 +7,7 @@ import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
-import { decodePayload, encodePayload } from '../../../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { KeeperNetwork, SimulatedClient, HonestKeeper } from '../../../../src/tools/sim/keepers/keeper-network.ts';
 import type { KeeperCodec, KeeperEndpoint } from '../../../../src/tools/sim/keepers/keeper-network.ts';

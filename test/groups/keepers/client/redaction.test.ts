@@ -8,7 +8,7 @@ import { chainWith } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import * as current from '../../../../src/index.ts';
 import type { Group, HearsayNode } from '../../../../src/index.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
-import { dataIn } from '../../../../src/marks/payload.ts';
+import { dataIn } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { StoreLocation } from '../../../../src/store/database/open-database.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
 import { befriend, next } from '../../../support/nodes.ts';

@@ -1,11 +1,11 @@
 /** Shared data at members whose app does not open them, on real nodes. */
 import { expect, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { implementationOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import type { Group } from '../../../../src/index.ts';
-import { decodePayload, encodePayload } from '../../../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { HearsayProvider } from '../../../../src/integrations/yjs/index.ts';
 import type { TestOptions } from '../../../support/nodes.ts';
 import { Friends } from '../../support/friends.ts';

@@ -11,7 +11,7 @@ import { UNREDACTED } from '../../../../src/groups/core/saved-group.ts';
 import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replacement } from '../../../../src/groups/keepers/server/wire.ts';
-import { encodePayload } from '../../../../src/marks/payload.ts';
+import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { idOf } from '../../support/members.ts';
 
 const [ANN, BOB, CAT] = [idOf(1), idOf(2), idOf(3)];

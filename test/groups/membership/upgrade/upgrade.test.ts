@@ -4,7 +4,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { firstValueFrom, NEVER } from 'rxjs';
-import { implementationOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import { GroupShell } from '../../../../src/groups/core/group-shell.ts';
 import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/upgrade-notice.ts';

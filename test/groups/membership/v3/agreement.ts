@@ -1,7 +1,7 @@
 /** Compares the product with reference.ts on a history, and shrinks a history on which they disagree. */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { dataIn } from '../../../../src/marks/payload.ts';
+import { dataIn } from '../../../../src/marks/payload-cbor-codec.ts';
 import { historyOf, type History } from './histories.ts';
 import { outcomeOf } from './outcome.ts';
 import type { Rule } from './reference-statements.ts';

@@ -4,7 +4,7 @@
  * draws its own mix of moves (swarm testing), so that some are all disputes and others all successions.
  */
 import { createHash } from 'node:crypto';
-import { encodePayload } from '../../../../src/marks/payload.ts';
+import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom, type Random } from '../../../../src/base/random.ts';
 
 export interface History {

@@ -1,6 +1,6 @@
 /** Reads statements for reference.ts. Written from the section "Statements" of docs/protocol/membership.md alone. */
 import { createHash } from 'node:crypto';
-import { dataIn } from '../../../../src/marks/payload.ts';
+import { dataIn } from '../../../../src/marks/payload-cbor-codec.ts';
 
 /** The fields of all types together, with bytes in hex. A field that the type does not list is empty. */
 export interface Statement {

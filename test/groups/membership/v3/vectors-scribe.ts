@@ -1,6 +1,6 @@
 /** Signs statements as docs/protocol/membership.md says, with keys that follow from the names of the devices. */
 import { createHash, createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
-import { encodePayload } from '../../../../src/marks/payload.ts';
+import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 
 export const NONE = Buffer.alloc(0);
 

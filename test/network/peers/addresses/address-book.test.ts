@@ -1,7 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { decodePayload, encodePayload } from '../../../../src/marks/payload.ts';
+import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { AddressBook, MAX_WORKED } from '../../../../src/network/peers/addresses/address-book.ts';
 import { makeAddressRecord, RECORD_LIFE_MS } from '../../../../src/network/peers/addresses/address-record.ts';
 import { parseAddress, privateNetworkOf } from '../../../../src/transport/address/address.ts';

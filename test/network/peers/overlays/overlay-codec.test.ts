@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { encodePayload } from '../../../../src/marks/payload.ts';
+import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { OverlayContact, OverlayMessage } from '../../../../src/network/hyparview/messages.ts';
 import { checkedOverlay, decodeOverlay, encodeOverlay } from '../../../../src/network/peers/overlays/overlay-codec.ts';
 import { MAX_OVERLAY_BYTES } from '../../../../src/network/peers/wire/messages.ts';

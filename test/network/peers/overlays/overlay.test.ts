@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { PeerId } from '../../../../src/index.ts';
-import { encodePayload } from '../../../../src/marks/payload.ts';
+import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { OverlayMessage } from '../../../../src/network/hyparview/messages.ts';
 import { readAddressRecord } from '../../../../src/network/peers/addresses/address-record.ts';
 import { checkedOverlay, decodeOverlay, encodeOverlay } from '../../../../src/network/peers/overlays/overlay-codec.ts';

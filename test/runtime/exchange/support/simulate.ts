@@ -4,10 +4,10 @@
  */
 import { Exchange } from '../../../../src/runtime/exchange/exchange.ts';
 import type { ExchangeConfig, ExchangeIo, RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../../src/runtime/exchange/peer.ts';
-import { RumorFrameReader, RUMOR, WANT } from '../../../../src/runtime/exchange/wire.ts';
+import type { Peer } from '../../../../src/runtime/exchange/peer-cursor-and-windows.ts';
+import { RumorFrameReader, RUMOR, WANT } from '../../../../src/runtime/exchange/rumor-frame-format.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
-import { Heap } from '../../../../src/tools/sim/heap.ts';
+import { MinHeap } from '../../../../src/tools/sim/min-heap.ts';
 import { restoreFrom } from './disk.ts';
 
 export interface Scenario {
@@ -84,7 +84,7 @@ class World {
   readonly sizes = new Map<string, number>();
   nowMs = 0;
   kills = 0;
-  readonly #agenda = new Heap<() => void>();
+  readonly #agenda = new MinHeap<() => void>();
 
   constructor(scenario: Scenario) {
     const random = seededRandom(scenario.seed);

@@ -6,7 +6,7 @@ import { describe, expect, test } from '@jest/globals';
 import { DEFAULT_NODE_LIMITS } from '../../../../src/base/limits.ts';
 import { simulate } from '../../../../src/tools/sim/index.ts';
 import type { FriendGraph } from '../../../../src/tools/sim/index.ts';
-import { RelayNetwork } from '../../../../src/tools/sim/gossip/relay-network.ts';
+import { CircuitRelayNetwork } from '../../../../src/tools/sim/gossip/circuit-relay-network.ts';
 
 const SEED = Number(process.env['SEED'] ?? 7);
 
@@ -76,7 +76,7 @@ describe(`doors, seed ${SEED}`, () => {
 
   test('nobody carries links for more friends than `limits.maxCarried`', () => {
     const star: FriendGraph = [Array.from({ length: 40 }, (_, i) => i + 1), ...Array.from({ length: 40 }, () => [0])];
-    const callers = new RelayNetwork(star, new Set([0]));
+    const callers = new CircuitRelayNetwork(star, new Set([0]));
     callers.runFor(1_000);
     expect(callers.reservationsAt(0)).toBe(DEFAULT_NODE_LIMITS.maxCarried);
   });

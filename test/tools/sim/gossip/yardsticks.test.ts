@@ -10,7 +10,7 @@ import {
   suspects,
 } from '../../../../src/tools/sim/gossip/first-spy-estimator.ts';
 import type { Adversary } from '../../../../src/tools/sim/gossip/first-spy-estimator.ts';
-import { randomLatency } from '../../../../src/tools/sim/gossip/latencies.ts';
+import { randomLatency } from '../../../../src/tools/sim/gossip/latency-model.ts';
 import { SimulatedRumor } from '../../../../src/tools/sim/gossip/simulated-rumor.ts';
 
 test('the latency of a pair is the same both ways, with a median of 40 ms and a sigma of 0.6', () => {

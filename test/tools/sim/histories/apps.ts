@@ -4,7 +4,7 @@ import { save } from '../../../../src/base/agent.ts';
 import type { Agent } from '../../../../src/base/agent.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
-import type { GossipApp } from '../../../../src/node/app.ts';
+import type { GossipApp } from '../../../../src/node/app-handle.ts';
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
 

@@ -1,8 +1,8 @@
 /** One computer of one person: its disk, and the node and the app that run on it. */
 import { hash } from 'node:crypto';
-import { implementationOf } from '../../../../src/base/util/facade.ts';
+import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
-import type { Group, GroupOptions } from '../../../../src/groups/group.ts';
+import type { Group, GroupOptions } from '../../../../src/groups/group-types.ts';
 import type { V3MembershipLog } from '../../../../src/groups/membership/v3/v3-membership-log.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';

@@ -15,12 +15,12 @@ export interface Mutant {
 const change = (file: string, code: string, changed: string = ''): Change => ({ file: `src/${file}`, code, changed });
 
 const NO_NOTE_OF_LEAVE = change(
-  'groups/devices/my-devices.ts',
+  'groups/devices/device-group-reconciler.ts',
   'if (group === undefined || !this.inside.includes(this.#port.our)) return;',
   'if (group === undefined || this.inside.length <= 1) return;',
 );
 const REMOVES_ONLY_WHAT_SHOWS = [
-  change('groups/membership/departures.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
+  change('groups/membership/remove-and-leave-operations.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
   change('groups/membership/base-roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
 ];
 const CACHES_HANDLES = change(
@@ -72,7 +72,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change('groups/membership/devices-by-person.ts', 'claimed.get(device) ?? own', 'own'),
       change(
-        'groups/membership/departures.ts',
+        'groups/membership/remove-and-leave-operations.ts',
         '!isUnanswered(grant) || !answered.has(grant.device)',
         '!isUnanswered(grant)',
       ),
@@ -173,7 +173,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'admin-cannot-remove': {
     fault: 'An admin can remove only those whom they let in, so the founder takes that right along',
-    changes: [change('groups/membership/v3/authority.ts', 'this.isOfficer(person) || grant.line', 'grant.line')],
+    changes: [
+      change('groups/membership/v3/signing-permissions.ts', 'this.isOfficer(person) || grant.line', 'grant.line'),
+    ],
     checker: 'rights-hold',
     seed: 100109,
   },

@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
 import type { PageCommand, PageUpdate, PageListener } from '../../../../src/tools/web/page-protocol.ts';
-import type { GroupFile } from '../../../../src/groups/files/file-types.ts';
+import type { GroupFile } from '../../../../src/groups/files/file-api-interfaces.ts';
 import { MAX_COMMAND_BYTES, MAX_PAGES, serve } from '../../../../src/tools/web/server/page-server.ts';
 import type { PageServer } from '../../../../src/tools/web/server/page-server.ts';
 

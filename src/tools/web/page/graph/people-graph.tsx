@@ -8,7 +8,7 @@ import { inviting } from '../panels/invite.tsx';
 import { NARROW, layOut } from './layout.ts';
 import type { GraphLayout, Spot } from './layout.ts';
 import { drawn, shown } from './propagation-playback.ts';
-import { autoGroupCreatedMs } from '../../default-chat.ts';
+import { autoGroupCreatedMs } from '../../default-gossip-app.ts';
 import {
   all,
   attempt,

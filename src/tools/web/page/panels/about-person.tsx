@@ -4,10 +4,10 @@
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { Role } from '../../../../groups/group.ts';
+import type { Role } from '../../../../groups/group-types.ts';
 import { unheardText } from '../../group-texts.ts';
 import type { PersonView } from '../../page-protocol.ts';
-import { autoGroupCreatedMs } from '../../default-chat.ts';
+import { autoGroupCreatedMs } from '../../default-gossip-app.ts';
 import { reasonOf } from './delivery-reasons.ts';
 import { myRole, RoleOf } from './roles.tsx';
 import {

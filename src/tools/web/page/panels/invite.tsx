@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { allFriendsText } from '../../group-texts.ts';
 import type { Invitation } from '../../page-protocol.ts';
-import { DEFAULT_CHAT } from '../../default-chat.ts';
+import { DEFAULT_CHAT } from '../../default-gossip-app.ts';
 import { Dialog } from './dialog.tsx';
 import { conversations, titleOf } from '../conversations.ts';
 import { QrCode } from './qr-code.tsx';

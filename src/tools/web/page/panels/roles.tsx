@@ -3,7 +3,7 @@ import { computed } from '@preact/signals';
 import type { ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import type { Role } from '../../../../groups/group.ts';
+import type { Role } from '../../../../groups/group-types.ts';
 import type { RoleChange } from '../../../../node/control/role-changes.ts';
 import type { GroupView } from '../../page-protocol.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-texts.ts';

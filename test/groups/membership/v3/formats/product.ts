@@ -3,7 +3,12 @@ import { jest } from '@jest/globals';
 import { primitives } from '../../../../../src/base/crypto/index.ts';
 import { chunksIn, HashList } from '../../../../../src/groups/files/file-chunker.ts';
 import { seal as sealTransfer } from '../../../../../src/groups/files/transfer-encryption.ts';
-import { contextOf, idOfGroup, topicOf, type GroupCredentials } from '../../../../../src/groups/keys/credentials.ts';
+import {
+  contextOf,
+  idOfGroup,
+  topicOf,
+  type GroupCredentials,
+} from '../../../../../src/groups/keys/group-credentials.ts';
 import { GroupCore } from '../../../../../src/groups/core/group-core.ts';
 import { DEFAULT_RETENTION } from '../../../../../src/groups/api/group-options.ts';
 import type { KeeperSyncPort } from '../../../../../src/groups/keepers/client/keeper-sync-port.ts';
@@ -16,15 +21,15 @@ import { idOf } from '../../../../../src/groups/messages/message-log.ts';
 import type { EventOutcome } from '../../../../../src/groups/core/event-outcome.ts';
 import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/own-item-encryption.ts';
 import { hashOfMessage, Keyring, signed, type EnvelopeUse } from '../../../../../src/groups/keys/group-crypto.ts';
-import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/open-broadcasts.ts';
+import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/broadcast-registry.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
 import type { Put } from '../../../../../src/groups/keepers/server/wire.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../../src/base/limits.ts';
-import { dataIn, encodePayload } from '../../../../../src/marks/payload.ts';
+import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
 import { payloadOf } from '../../../../../src/groups/devices/backup/backup-content.ts';
 import { encryptBackup } from '../../../../../src/groups/devices/backup/backup-file.ts';
-import { admitOffline, membersOf } from '../../../../../src/groups/devices/backup/offline-admission.ts';
+import { admitOffline, membersOf } from '../../../../../src/groups/devices/backup/admit-device-to-stopped-group.ts';
 import { groupTag } from '../../../../../src/groups/devices/lost-devices-of-friends.ts';
 import { tokenHash } from '../../../../../src/pals/invite-table.ts';
 import { createInvite, type InvitePurpose } from '../../../../../src/pals/invite-link.ts';

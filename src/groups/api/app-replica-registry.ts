@@ -1,0 +1,53 @@
+/** The replicas that an app has shared with `group.share`, by name. They are registered with the core in batches. */
+import { expectKey, expectMethods } from '../../base/argument-checks.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { Shared } from '../group-types.ts';
+import type { Replica } from '../sync/anti-entropy.ts';
+
+const REPLICA: readonly (keyof Replica)[] = ['summary', 'lacks', 'missing', 'merge'];
+
+export class AppReplicaRegistry {
+  readonly all: Map<string, Replica> = new Map<string, Replica>();
+  /** The replicas that wait for the next batch. */
+  readonly #next = new Map<string, Replica>();
+  readonly #command: (run: (core: GroupCore) => void) => Promise<void>;
+  #shared: Promise<void> | undefined;
+
+  constructor(command: (run: (core: GroupCore) => void) => Promise<void>) {
+    this.#command = command;
+  }
+
+  share(name: string, replica: Replica): Shared {
+    expectKey('name', name);
+    expectMethods('replica', replica, `an object with the methods ${REPLICA.join(', ')}`, ...REPLICA);
+    this.all.set(name, replica);
+    this.#next.set(name, replica);
+    // The calls of one microtask share a command: an app may open a thousand documents when it starts.
+    this.#shared ??= Promise.resolve().then(() => this.#shareAll());
+    this.#shared.catch(() => undefined);
+    const stop = (): void => {
+      if (this.all.get(name) !== replica) return;
+      this.all.delete(name);
+      this.#next.delete(name);
+      this.#try((core) => core.unshare(name));
+    };
+    return Object.assign(stop, { changed: () => this.#try((core) => core.changed(name)) });
+  }
+
+  /** Resolves once the core knows every replica that was passed to {@link share}. */
+  whenShared(): Promise<void> {
+    return this.#shared ?? this.#command(() => undefined);
+  }
+
+  #shareAll(): Promise<void> {
+    const replicas = new Map(this.#next);
+    this.#next.clear();
+    this.#shared = undefined;
+    return this.#command((core) => core.share(replicas));
+  }
+
+  /** Runs a command, and ignores its failure, since the group may be closing. */
+  #try(run: (core: GroupCore) => void): void {
+    this.#command(run).catch(() => undefined);
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Gives each caller of `node.group` a facade: a view of the group whose `send` and `edit` validate by that caller's
+ * schema. No schema ever replaces another.
+ *
+ * React code may make a new schema at each render, and renders again whenever it gets a new object. To end that loop,
+ * schemas with equal fingerprints (serialisations of their structure) share a facade. Such schemas may still behave
+ * differently, so the facade applies all of them, and sends only data on which they agree.
+ */
+import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
+import { variantOf } from '../../base/util/public-api-facade.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
+import { compareOutputs } from '../../marks/compare-schema-outputs.ts';
+import type { Group } from '../group-types.ts';
+
+/**
+ * Bounds the memory for schemas (our choice). A facade is a `Group` object whose `send` validates by a caller's schema,
+ * and a fingerprint is a serialisation of a schema's structure. This number limits the schemas that share one facade,
+ * and the cached fingerprints. It also limits the separate facades for schemas that contain functions and have equal
+ * fingerprints: further such schemas are assumed to come from a render loop, and share a facade.
+ */
+const MAX_SCHEMAS = 16;
+
+interface Writer {
+  sendAs(schema: Schema, ...given: Parameters<Group['send']>): Promise<void>;
+  editAs(schema: Schema, ...given: Parameters<Group['edit']>): Promise<void>;
+}
+
+interface SharedFacade {
+  readonly facade: Group;
+  readonly schemas: Schema[];
+  /**
+   * How many facades (`Group` objects that validate by a caller's schema) were made so far for schemas with the same
+   * structure as this facade's.
+   */
+  readonly count: number;
+}
+
+export class SchemaValidatingGroupViews {
+  readonly #bySchema = new WeakMap<Schema, Group>();
+  readonly #byFingerprint = new Map<unknown, SharedFacade>();
+  #latest: Group | undefined;
+
+  /**
+   * Returns a facade of the group: a `Group` object whose `send` and `edit` validate by the given schema. Without a
+   * schema, it returns the same facade as last time.
+   * @param writer the group's handle, which does the sending
+   * @param first the handle's default facade, which is used for the first schema
+   */
+  for(writer: Writer, first: Group, schema: Schema | undefined): Group {
+    if (schema === undefined) return this.#latest ?? first;
+    return (this.#latest = this.#bySchema.get(schema) ?? this.#add(writer, first, schema));
+  }
+
+  #add(writer: Writer, first: Group, schema: Schema): Group {
+    const { look, hasCode } = fingerprintOf(schema);
+    let shared = this.#byFingerprint.get(look);
+    // Schemas with the same structure normally share one `Group` object (a facade). A schema that contains functions
+    // gets its own, up to a limit: functions with equal source text may close over different values.
+    if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
+      const schemas: Schema[] = [];
+      const own: Pick<Group, 'send' | 'edit'> = {
+        send: (data, options) => writer.sendAs(guardOf(schemas, data), data, options),
+        edit: (id, data) => writer.editAs(guardOf(schemas, data), id, data),
+      };
+      const facade = this.#latest ? variantOf(first, own) : Object.assign(first, own);
+      shared = { facade, schemas, count: (shared?.count ?? 0) + 1 };
+      keepNewest(this.#byFingerprint.set(look, shared), MAX_SCHEMAS);
+    }
+    shared.schemas.push(schema);
+    this.#bySchema.set(schema, shared.facade);
+    return shared.facade;
+  }
+}
+
+/**
+ * Picks the schema that validates outgoing data when several schemas of equal structure share one `Group` object.
+ * @returns the first schema if all of them produce the same output, or else a schema that refuses the data
+ */
+function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
+  const sentBy = (schema: Schema): unknown => {
+    try {
+      const checked = checkToSend(schema, data);
+      return checked.ok && [checked.toSend];
+    } catch {
+      return false;
+    }
+  };
+  const sent = others.length > 0 && sentBy(first!);
+  if (others.every((schema) => compareOutputs(sent, sentBy(schema), sent) !== 'different')) return first!;
+  const issues = [{ message: 'schemas that look alike disagree on these data. Make each schema only once' }];
+  return { '~standard': { version: 1, vendor: '', validate: () => ({ issues }) } };
+}
+
+/**
+ * Computes a schema's fingerprint, which is equal for schemas of equal structure, and whether the schema contains
+ * functions.
+ */
+function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
+  const seen = new Map<unknown, number>();
+  // Only zod 4 is known to expose a schema's whole behaviour as data. Any other schema may hide functions.
+  let hasCode = !('_zod' in schema);
+  const shown = (key: string, given: unknown): unknown => {
+    // Replace each part of the schema by the data that define it. zod 4 has them in `_zod.def`, for each schema and
+    // check. zod 3 returns the fields of an object schema from a function named `shape`.
+    const value: unknown =
+      key === 'shape' && typeof given === 'function'
+        ? (given as () => unknown)()
+        : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
+    // A default value may be computed anew at each access. So it counts as code, and is left out of the serialised
+    // structure by which schemas are compared.
+    hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
+    if (key === 'defaultValue') return 0;
+    if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);
+    if (seen.has(value)) return seen.get(value);
+    seen.set(value, seen.size);
+    return value;
+  };
+  try {
+    return { look: JSON.stringify(schema, shown), hasCode };
+  } catch {
+    return { look: '', hasCode: true };
+  }
+}

@@ -1,0 +1,279 @@
+/**
+ * Connects the files of a group with its messages and its keepers: it prefetches, forwards, uploads and deletes them as
+ * messages come and go. docs/protocol/files.md specifies attachments. I/O adapter.
+ */
+import { filter } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import { attachmentsIn, bringsFiles } from '../files/attachment.ts';
+import { LazyGroupFiles, folderNameOf } from '../files/lazy-group-files.ts';
+import type { FilesContext } from '../files/file-api-interfaces.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import { FileIndex } from './file-index.ts';
+import { ForwardedFiles } from './forwarded-files.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { Companion, HandlePort } from '../api/group-handle-interfaces.ts';
+import type { GroupEvent, Keeper, Message, Person } from '../group-types.ts';
+import { FILE } from '../core/group-shell.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import { keeperCode$ } from '../keepers/client/keeper-client-lazy-import.ts';
+import type { KeeperFiles, KeeperFilesPort } from './keeper-files.ts';
+import type { Entry } from '../messages/message-log.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
+import { ERASED_FILES } from '../core/saved-group.ts';
+import { FileGarbageCollector } from './file-garbage-collector.ts';
+
+/**
+ * The name under which the files register in `companions`, the resources that must finish before a group closes. No
+ * document can have this name.
+ */
+const COMPANION = '\0files';
+/** The delay of the search for files that an earlier run failed to delete, in ms (our choice: after the start-up). */
+const LEFTOVERS_MS = 1_000;
+/**
+ * The most files of this device's ephemeral messages that are remembered as sent, and so may still be copied from the
+ * node's other groups when a member asks (our choice).
+ */
+const MAX_EPHEMERAL_FILES = 64;
+
+/** The files of each node's open groups, so that an attachment can be copied from one group to another. */
+const OPEN = new WeakMap<FilesContext, Set<AttachmentLifecycle>>();
+
+/** The part of a group that its files need. */
+interface Host {
+  readonly name: string;
+  readonly people: readonly Person[];
+  readonly messages$: Observable<Message>;
+  readonly online$: Observable<ReadonlySet<PeerId>>;
+  readonly companions: Map<string, Companion>;
+  readonly shell: GroupShell | undefined;
+  readonly protocol: GroupProtocol;
+  saved(prefix: string): Readonly<Record<string, unknown>>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  warn(event: GroupEvent): void;
+}
+
+export class AttachmentLifecycle extends LazyGroupFiles {
+  readonly #index = new FileIndex(
+    (id) => this.#group.shell?.savedValue(ERASED_FILES + id),
+    ({ author, number }) => this.#group.shell?.members.roles?.isVoid(author, number) === true,
+  );
+  /**
+   * Uploads this group's files to keepers, and fetches them from there. It is created when the core first reports its
+   * keepers, by which time the keeper client's code has loaded.
+   */
+  #keeperFiles: KeeperFiles | undefined;
+  readonly #keeperFilesPort: KeeperFilesPort;
+  readonly #takenBack: FileGarbageCollector;
+  readonly #forwarded: ForwardedFiles;
+  readonly #group: Host;
+  readonly #our: PeerId;
+  readonly #clock: HandlePort['clock'];
+  /** The files of this group, and of the node's other open groups. */
+  readonly #all: Set<AttachmentLifecycle>;
+  readonly #ephemeralFiles = new Set<string>();
+  #online: readonly PeerId[] = [];
+  #cancelLeftovers: (() => void) | undefined;
+
+  /**
+   * Construct it before the group has messages: only those that arrive from now on count as new.
+   * @param listKeepers gets the keepers after each change, with the state of this user's files there
+   */
+  constructor(
+    group: Host,
+    { our, clock, keepers, files: context }: Pick<HandlePort, 'our' | 'clock' | 'keepers' | 'files'>,
+    listKeepers: (keepers: readonly Keeper[]) => void,
+  ) {
+    const { dir, bulkTransfers } = context;
+    const personOf = (device: PeerId): PeerId | undefined =>
+      group.people.find(({ devices }) => devices.includes(device))?.id;
+    super({
+      dir,
+      group: folderNameOf(group.name),
+      clock,
+      bulkTransfers,
+      online: () => this.#online,
+      isMember: (device) => personOf(device) !== undefined,
+      tell: (to, request, answer) =>
+        group.shell === undefined ? answer('unreachable') : group.shell.topic.unicast(to, FILE, request, answer),
+      ownerOf: (file) => {
+        const [use] = this.#index.usesOf(file);
+        return use && this.#index.personOf(use.entry.author);
+      },
+      warn: (name, reason, device) => {
+        const person = device && personOf(device);
+        group.warn({ name, reason, ...(person !== undefined && { person }) });
+      },
+      kept: async (file) => this.#keeperFiles?.find(this.#index.usesOf(file).map(({ attachment }) => attachment)),
+      copy: (file) => this.#forwarded.tryCopy(file),
+      arrived: (file) => this.#keeperFiles?.arrived(file),
+      erasures: () => this.#takenBack.erasures(),
+      isTakenBack: (attachment) => this.#takenBack.had(attachment),
+      hasFiles: () => this.#index.hasFiles,
+      opened: () => group.companions.set(COMPANION, { finish: () => this.close(), restored: () => undefined }),
+    });
+    [this.#group, this.#our, this.#clock] = [group, our, clock];
+    this.#all = (OPEN.get(context) ?? new Set<AttachmentLifecycle>()).add(this);
+    OPEN.set(context, this.#all);
+    this.#forwarded = new ForwardedFiles({
+      files: this,
+      isSentHere: (file) =>
+        this.#ephemeralFiles.has(file) || this.#index.usesOf(file).some(({ entry }) => entry.author === our),
+      sources: (file) => this.#sources(file),
+      now: () => clock.now(),
+      failed: (cause) => group.warn({ name: 'not-saved', reason: (cause as Error).message }),
+    });
+    this.#takenBack = new FileGarbageCollector(this.#index, {
+      our,
+      hasFolder: dir !== undefined,
+      saved: (prefix) => group.saved(prefix),
+      save: (values, isErasure) => this.#saveNotes(values, isErasure),
+    });
+    this.#keeperFilesPort = {
+      links: keepers,
+      clock,
+      storeIdAt: (keeper) => group.shell?.storeIdAt(keeper),
+      sent: () =>
+        (dir === undefined ? [] : this.#index.sentBy(our)).map(({ attachment, entry }) => ({
+          attachment,
+          atMs: entry.at,
+          isSentHere: entry.author === our,
+        })),
+      content: (file) => this.content(file),
+      takenBack: (keeper) => (dir === undefined ? undefined : this.#takenBack.nextAt(keeper)),
+      list: listKeepers,
+    };
+    this.#follow(group);
+  }
+
+  #saveNotes(values: Readonly<Record<string, unknown>>, isErasure: boolean = false): void {
+    const save = (core: GroupCore): void => {
+      core.save(values);
+      if (isErasure) core.purge();
+    };
+    // If the record of a deletion is not saved, the next start only repeats the work.
+    this.#group.command(save).catch(() => undefined);
+  }
+
+  #follow(group: Host): void {
+    group.online$.subscribe({
+      next: (devices) => {
+        this.#online = [...devices].filter((device) => device !== this.#our);
+        this.peersChanged();
+      },
+      complete: () => {
+        this.hasEnded = true;
+        this.#all.delete(this);
+        this.#cancelLeftovers?.();
+        this.#keeperFiles?.end();
+      },
+    });
+    group.messages$.pipe(filter<Message>(bringsFiles)).subscribe(({ id, data, from, kept }) => {
+      if (!id.startsWith(this.#our)) return this.received(data, from.id);
+      if (!kept)
+        for (const { file } of attachmentsIn(data)) keepNewest(this.#ephemeralFiles.add(file), MAX_EPHEMERAL_FILES);
+      this.sent(data);
+    });
+  }
+
+  /**
+   * Call it with each update of the group, before the app gets it.
+   * @param isNew false for the history that a newcomer gets
+   */
+  onUpdate(update: GroupUpdate, isNew: boolean = true): void {
+    if (update.type === 'keepers') {
+      if (this.#group.protocol.eraser !== undefined) this.#takenBack.keptAt(update.keepers.map(({ id }) => id));
+      return (this.#keeperFiles ??= new keeperCode$.value!.KeeperFiles(this.#keeperFilesPort)).use(update.keepers);
+    }
+    if (!this.#updateIndex(update)) return;
+    this.#takenBack.changed();
+    this.#keeperFiles?.changed();
+    if (update.type === 'messages' || update.type === 'voids') {
+      this.erase();
+      if (update.entries.some(({ takeBack }) => takeBack !== undefined)) this.#takenBack.forgetSettled();
+      for (const entry of update.entries) this.#onEdit(entry, isNew);
+    } else
+      this.#cancelLeftovers ??= this.#clock.after(LEFTOVERS_MS, () => {
+        this.#cancelLeftovers = undefined;
+        this.erase();
+        this.#takenBack.forgetSettled();
+      });
+  }
+
+  /**
+   * Handles the files attached to an edit: prefetches those of another member's edit, and copies those of this device's
+   * own edit from the node's other groups. New messages get the same treatment through `messages$`, which emits no
+   * edits.
+   */
+  #onEdit(entry: Entry, isNew: boolean): void {
+    const { author, changes, data } = entry;
+    const [first] = changes === undefined ? [] : attachmentsIn(data);
+    if (first === undefined || !this.#index.usesOf(first.file).some((use) => use.entry === entry)) return;
+    const sender = this.#group.people.find(({ devices }) => devices.includes(author));
+    if (author === this.#our) this.sent(data);
+    else if (isNew && sender?.muted === false) this.received(data, sender.id);
+  }
+
+  #sources(file: string): readonly { readonly files: LazyGroupFiles; readonly isNamed: boolean }[] {
+    const others = [...this.#all].filter((files) => files !== this);
+    const sources = others.map((files) => ({ files, isNamed: files.#index.usesOf(file).length > 0 }));
+    return sources.filter(({ files, isNamed }) => isNamed || files.isOpen);
+  }
+
+  /**
+   * Sends a message. Resolves once this group has its own copy of each attached file that another open group has on
+   * this device, so that the original may be deleted.
+   * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED` if one of the groups closes first, or
+   *   `HEARSAY_BAD_DATA` if the original is deleted or taken back first
+   */
+  async secure(data: unknown, send: () => Promise<void>): Promise<void> {
+    const forwards = attachmentsIn(data).map(({ file }) => {
+      const sources = this.#sources(file);
+      return { file, sources, lacked: Promise.all(sources.map(({ files }) => files.lacks(file).catch(() => true))) };
+    });
+    await send();
+    for (const { file, sources, lacked } of forwards) {
+      if (sources.length === 0 || (!this.isClosed && !(await this.lacks(file)))) continue;
+      await this.#forwarded.copy(file);
+      const isNamed = sources.some((source) => source.isNamed);
+      const isClosed = sources.some((source) => source.isNamed && (source.files.isClosed || this.isClosed));
+      const isOwed = (await lacked).includes(false) || (isNamed && !this.#sources(file).some((one) => one.isNamed));
+      if (!isClosed && !(isOwed && (await this.lacks(file)))) continue;
+      const message = `The message is out, but its file was not copied: ${isClosed ? 'a group closed' : 'it was deleted'} first.`;
+      throw new HearsayError(isClosed ? 'HEARSAY_CLOSED' : 'HEARSAY_BAD_DATA', { field: 'file', message, value: file });
+    }
+  }
+
+  /**
+   * Checks the attachments of an outgoing message.
+   * @throws HearsayError `HEARSAY_BAD_DATA` if a take-back has deleted one of the files, so that no member could load
+   *   it
+   */
+  expectSendable(data: unknown): void {
+    const all = [...this.#all];
+    const gone = attachmentsIn(data).find(
+      (one) =>
+        all.some((files) => files.#takenBack.had(one)) &&
+        !all.some((files) => files.#index.usesOf(one.file).length > 0) &&
+        (this.#takenBack.had(one) || !this.#ephemeralFiles.has(one.file)),
+    );
+    if (gone === undefined) return;
+    const message = 'A file in `data` was deleted, because its message was taken back. Attach the file again.';
+    throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', message, value: gone.file });
+  }
+
+  /**
+   * Applies an update of the group's core to the index of attached files.
+   * @returns whether messages may name other files than before
+   */
+  #updateIndex(update: GroupUpdate): boolean {
+    if (update.type === 'messages' || update.type === 'voids') return this.#index.add(update.entries);
+    if (update.type === 'dropped') return this.#index.drop(update.entries);
+    if (update.type !== 'all' && update.type !== 'people') return false;
+    if (update.type === 'all') this.#index.restore(update.entries.concat(update.voids));
+    this.#index.setPeople(update.people);
+    return true;
+  }
+}

@@ -1,0 +1,46 @@
+/**
+ * Admits a device to a group that is not running, by a grant from another device of the same person. Backups use it.
+ */
+import { concat } from '../../../base/util/concat.ts';
+import { contextOf } from '../../keys/group-credentials.ts';
+import type { GroupCredentials } from '../../keys/group-credentials.ts';
+import { protocolOf } from '../../group-chunk.ts';
+import type { MembershipLog } from '../../membership/membership-log.ts';
+import { signed } from '../../keys/group-crypto.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { Identity } from '../../../transport/identity.ts';
+
+/** Evaluates a saved membership log, as the device `our` sees it. */
+export function membersOf(group: GroupCredentials, our: PeerId, statements: readonly Uint8Array[]): MembershipLog {
+  const members = protocolOf(group).membership(our, group.creator);
+  members.merge(statements);
+  return members;
+}
+
+/**
+ * Signs two membership statements: the new device's grant, and the device's `agree`, by which it confirms that it
+ * belongs to the signer's person.
+ * @param by the device that signs the grant. If it is no member, nothing is signed
+ * @param name the new device's display name, until it publishes one itself in a `profile` statement
+ * @returns the given statements, followed by the new ones
+ */
+export function admitOffline(
+  statements: readonly Uint8Array[],
+  group: GroupCredentials,
+  by: Identity,
+  device: Identity,
+  name: string,
+  nowMs: number,
+): readonly Uint8Array[] {
+  const context = contextOf(group);
+  const signBy = (who: Identity, statement: object): Uint8Array =>
+    signed(who.id, (bytes) => who.sign(concat([context, bytes])), statement);
+  const inside = membersOf(group, by.id, statements);
+  if (!inside.isIn(by.id) || inside.isIn(device.id)) return statements;
+  const { person } = inside.members.get(by.id)!;
+  const added = [...statements, ...Array.from(inside.admit(device.id, true, name, nowMs), (one) => signBy(by, one))];
+  // A new device introduces itself with two statements: an `agree`, which confirms whose device it is, and a `profile`.
+  // Only the first is signed here. The node signs its profile once it runs.
+  const [agreement] = membersOf(group, device.id, added).introduce({ person, name }, nowMs, () => new Uint8Array(32));
+  return agreement === undefined ? added : [...added, signBy(device, agreement)];
+}

@@ -1,0 +1,378 @@
+/**
+ * The device group: a hidden group of all the user's devices, whose map lists the user's groups and friends
+ * (docs/protocol/devices.md). Each device runs a reconciliation loop: it applies the map locally, and writes its user's
+ * actions there. So all devices join what one of them joins, and a member of this group is admitted to all others.
+ */
+import { defaultIfEmpty, filter, firstValueFrom, merge, startWith } from 'rxjs';
+import type { Observable, Subscription } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import { backoff } from '../../base/util/backoff.ts';
+import { after } from '../api/node-clock-rxjs-timer.ts';
+import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/group-credentials.ts';
+import type { GroupCredentials } from '../keys/group-credentials.ts';
+import type { SavedGroup } from '../invites/group-registry-agent.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
+import { GroupHandle } from '../api/group-handle.ts';
+import type { DeviceGroup } from '../api/group-internals.ts';
+import { runGroup } from '../core/group-shell.ts';
+import type { KnownPerson, GroupUpdate } from '../core/group-update-types.ts';
+import type { OwnDevices, RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isPersonName } from '../../marks/name-validation.ts';
+import { PalsHandle } from '../../pals/pals-handle.ts';
+import type { DeviceWelcome } from './device-link-client.ts';
+import type { Device, StillThere } from './me-types.ts';
+import { FriendListSync } from './friend-list-sync.ts';
+import type { FriendListSyncPort } from './friend-list-sync.ts';
+import { mergedKey, GroupListSync } from './group-list-sync.ts';
+import { missesGroups } from './device-map-groups.ts';
+import { DEVICE, FOLLOWS, leftKey, NAME, DeviceMap, SPEAKS, UPDATE_NOTICE } from './device-map.ts';
+import { Revocation } from './revocation.ts';
+import { returnedStatements, signedDeviceList } from './signed-device-lists.ts';
+
+export interface DeviceGroupReconcilerPort extends RunningPort, FriendListSyncPort {
+  readonly deviceName: string;
+  readonly directory: GroupRegistry;
+  readonly running: RunningGroups;
+  /** The user's name as of the last reconciliation with the device map. */
+  readonly agreedName: () => string | undefined;
+  agree(name: string): Promise<void>;
+  rename(name: string): Promise<void>;
+  /** Emits the peers that are connected now, and then each peer that connects. */
+  readonly linked$: Observable<PeerId>;
+}
+
+/**
+ * The minimal message retention for the device group, which has no messages: its data are in its key-value map, which
+ * is held in memory.
+ */
+const RETENTION = { messages: 1, bytes: 1_024 };
+/**
+ * How long each of the user's devices waits for the one ahead of it to admit a new device to a group, before it does so
+ * itself, in ms (our choice: longer than a statement takes to arrive).
+ */
+const TAKEOVER_DELAY_MS = 2_000;
+/** The longest pause before a failed reconciliation is tried again, in ms (our choice). */
+const MAX_PAUSE_MS = 300_000;
+/**
+ * How long a new device waits for the device map and for each group's history, in ms: as long as a newcomer to a group.
+ */
+const HISTORY_MS = 5_000;
+
+const short = (device: PeerId): string => device.slice(0, 8);
+
+export class DeviceGroupReconciler implements OwnDevices {
+  readonly #port: DeviceGroupReconcilerPort;
+  readonly #changed: () => void;
+  readonly #group: SavedGroup;
+  readonly #handle: DeviceGroup;
+  readonly #map: DeviceMap;
+  readonly #friends: FriendListSync;
+  #known: readonly KnownPerson[] = [];
+  #online: ReadonlySet<PeerId> = new Set();
+  readonly #subscriptions: Subscription;
+  readonly #groups: GroupListSync;
+  readonly revocation: Revocation;
+  #reconciling: Promise<void> = Promise.resolve();
+  #isDue = false;
+  #isNew: boolean;
+  /** The number of consecutive reconciliations that have failed, or waited for another device. */
+  #retries = 0;
+  #cancelWait: () => void = () => undefined;
+
+  /**
+   * Opens the device group.
+   * @param changed called when the list of devices may have changed
+   * @param isNew true if this device was just linked, and has yet to learn the user's groups. Reconciliation then
+   *   begins only once the caller calls {@link joined}
+   */
+  static async open(
+    port: DeviceGroupReconcilerPort,
+    group: SavedGroup,
+    changed: () => void,
+    isNew: boolean,
+  ): Promise<DeviceGroupReconciler> {
+    const { our, clock, invites, files, keepers } = port;
+    const done = (): Promise<void> => Promise.resolve();
+    const ends = {
+      closes: () => undefined,
+      leaves: done,
+      remembers: done,
+      isAwaited: () => false,
+      moves: done,
+      left: done,
+    };
+    const handle = new GroupHandle('', { our, name: port.name, clock, invites, files, keepers, ...ends });
+    await handle.followShell(await runGroup(port, group, RETENTION));
+    return new DeviceGroupReconciler(port, group, handle, changed, isNew);
+  }
+
+  private constructor(
+    port: DeviceGroupReconcilerPort,
+    group: SavedGroup,
+    handle: DeviceGroup,
+    changed: () => void,
+    isNew: boolean,
+  ) {
+    const shell = handle.shell!;
+    this.#port = port;
+    this.#isNew = isNew;
+    this.#changed = changed;
+    this.#group = group;
+    this.#handle = handle;
+    this.#map = new DeviceMap(handle);
+    const inside = (): readonly PeerId[] => this.inside;
+    this.#groups = new GroupListSync(port, this.#map, {
+      get members() {
+        return shell.members;
+      },
+      get inside() {
+        return inside();
+      },
+      changed: () => this.#reconcileSoon(),
+    });
+    this.revocation = new Revocation({
+      our: port.our,
+      handle,
+      id: idOfGroup(group),
+      map: this.#map,
+      groups: this.#groups,
+      nameOf: (device) => this.#map.nameOf(device),
+      retrySoon: () => this.#reconcileSoon(),
+    });
+    this.#friends = new FriendListSync(port, this.#map, () => ({
+      inside: this.inside,
+      all: this.all,
+      groups: () => this.#groups.ids,
+      deviceList: () => signedDeviceList(group, shell.statements),
+      isCurrent: this.inside.every((device) => shell.members.isIn(device)),
+    }));
+    this.#subscriptions = shell.updates$.subscribe({ next: (news) => this.#onUpdate(news), error: () => undefined });
+    this.#subscriptions.add(
+      handle.online$.subscribe((online) => {
+        this.#online = online;
+        changed();
+      }),
+    );
+    this.#subscriptions.add(port.linked$.subscribe((peer) => this.#friends.linked(peer)));
+    this.#subscriptions.add(
+      merge(port.directory.changes$, PalsHandle.labelled$(port.pals)).subscribe(() => this.#reconcileSoon()),
+    );
+    this.#reconcileSoon();
+  }
+
+  /** The user's current devices. */
+  get inside(): readonly PeerId[] {
+    return this.#known.flatMap(({ inside }) => inside);
+  }
+
+  get map(): DeviceMap {
+    return this.#map;
+  }
+
+  /**
+   * For a device restored from a backup: resolves once another device of the user has written to the device map that it
+   * knows this one, or after a timeout. Waiting for anti-entropy to catch up would not do: no device offers the map to
+   * one that it does not know yet, so this one would seem up to date too early.
+   */
+  async answered(): Promise<void> {
+    const { our, clock } = this.#port;
+    const isAnswered = (): boolean =>
+      [...this.#map.all(FOLLOWS)].some(
+        ([id, known]) => id !== our && Array.isArray(known) && known.includes(short(our)),
+      );
+    const answers$ = this.#handle.shell!.updates$.pipe(
+      startWith(undefined),
+      filter(isAnswered),
+      defaultIfEmpty(undefined),
+    );
+    await firstValueFrom(merge(answers$, after(clock, HISTORY_MS)));
+  }
+
+  /**
+   * Merges membership statements about the user's own devices that this device had missed, and that a friend has sent.
+   * Strangers are ignored, so that they cannot make this node verify signatures.
+   */
+  async onMissingStatements(peer: PeerId, data: unknown): Promise<void> {
+    if (!this.#port.pals.targets().includes(peer)) return;
+    const statements = returnedStatements(this.#group, data);
+    await this.#handle.command((core) => core.bring(statements, []));
+  }
+
+  /** The user's devices, including those that were removed. */
+  get all(): readonly PeerId[] {
+    return [...this.#known.flatMap(({ devices }) => devices), ...this.#handle.shell!.members.uncounted];
+  }
+
+  get devices(): readonly Device[] {
+    const { our } = this.#port;
+    return this.inside
+      .map((id) => ({
+        id,
+        name: this.#map.nameOf(id) ?? id.slice(0, 8),
+        isThis: id === our,
+        online: id === our || this.#online.has(id),
+      }))
+      .sort((a, b) => Number(b.isThis) - Number(a.isThis));
+  }
+
+  /**
+   * Links a new device. The device is admitted to all groups before it learns of them, so members serve it as soon as
+   * it asks.
+   * @param speaks the newest group protocol version of the device. It stays out of newer groups
+   */
+  async admit(device: PeerId, speaks: number): Promise<DeviceWelcome> {
+    const { our, name, pals } = this.#port;
+    await this.#handle.command((core) => core.letIn(device, true, name));
+    await pals.meet(device);
+    const groups = (await this.#groups.openAll()).flatMap(({ handle }) => handle ?? []);
+    await Promise.all(
+      groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell!, speaks) ? [device] : [])),
+    );
+    // Reconcile first, so that the new device finds the user's read marks in the device map.
+    await this.reconciled();
+    return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
+  }
+
+  /** For a new device: resolves once it has the device map and all groups, or after a timeout for each. */
+  async joined(): Promise<void> {
+    await this.#handle.joined(HISTORY_MS);
+    this.#isNew = false;
+    await this.reconciled();
+    const groups = await this.#groups.openAll();
+    await Promise.all(groups.map(async ({ handle }) => handle?.joined(HISTORY_MS)));
+  }
+
+  /** Whether these are the credentials of this device group. */
+  is(group: GroupCredentials): boolean {
+    return idOfGroup(group) === idOfGroup(this.#group);
+  }
+
+  /**
+   * Records in the device map that the given devices of the user are leaving a group. They then do not rejoin it
+   * automatically, and the user's remaining devices hide it.
+   */
+  async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
+    const group = this.#port.directory.groups.get(name);
+    if (group === undefined || !this.inside.includes(this.#port.our)) return;
+    const keys = this.inside.filter((one) => devices.includes(one)).map((one) => leftKey(idOfGroup(group), one));
+    await this.#map.write(Object.fromEntries(keys.map((key) => [key, true])));
+  }
+
+  /**
+   * Records in the device map that this device leaves a private group, which has only the user's devices, to merge it
+   * into another group. If it turns out that the user had invited somebody to the private group, this device rejoins
+   * it.
+   */
+  async merges(name: string): Promise<void> {
+    const { our, directory } = this.#port;
+    const group = directory.groups.get(name);
+    if (group === undefined || !this.inside.includes(our)) return;
+    await this.#map.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
+  }
+
+  /**
+   * Removes a lost device of the user from all groups and from the pals, for `node.me.remove`.
+   * @returns the groups in which it is still a member
+   */
+  async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
+    const { our, pals } = this.#port;
+    if (lost === our || !this.inside.includes(lost))
+      throw new HearsayError('HEARSAY_NOT_A_MEMBER', {
+        field: 'id',
+        message: 'You have no other device with this id.',
+        value: lost,
+      });
+    const stillThere = await this.revocation.remove(lost, isUrgent);
+    await PalsHandle.drop(pals, lost);
+    return stillThere;
+  }
+
+  /** Starts a reconciliation with the device map, and resolves once it has run. */
+  reconciled(): Promise<void> {
+    this.#reconcileSoon();
+    return this.#reconciling;
+  }
+
+  /** Stops the device group and the reconciliation. The group stays on disk. */
+  async close(): Promise<void> {
+    this.#subscriptions.unsubscribe();
+    this.#friends.close();
+    this.#groups.close();
+    this.#cancelWait();
+    await this.#handle.close();
+  }
+
+  async wipe(): Promise<void> {
+    await this.#handle.command((core) => core.wipe());
+    await this.close();
+  }
+
+  #onUpdate(news: GroupUpdate): void {
+    if (news.type === 'all' || news.type === 'people') this.#known = news.people;
+    if (news.type === 'people') this.#groups.devicesChanged();
+    if (news.type === 'all' || news.type === 'map') this.#map.update(news.map);
+    if (news.type !== 'all' && news.type !== 'people' && news.type !== 'map') return;
+    this.#changed();
+    this.#reconcileSoon();
+  }
+
+  #reconcileSoon(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#reconciling = this.#reconciling.then(async () => {
+      this.#isDue = false;
+      const isDone = await this.#reconcile().catch(() => false);
+      this.#cancelWait();
+      if (isDone || this.#subscriptions.closed) this.#retries = 0;
+      else this.#cancelWait = this.#port.clock.after(this.#pauseMs, () => this.#tryAgain());
+    });
+  }
+
+  /**
+   * The delay before a reconciliation is retried. The user's devices act one after another, one for each retry, so the
+   * delay is constant for as many retries as there are devices. Then it doubles: by then the cause must be a failure,
+   * such as a full disk.
+   */
+  get #pauseMs(): number {
+    return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);
+  }
+
+  #tryAgain(): void {
+    this.#retries += 1;
+    this.#reconcileSoon();
+  }
+
+  /**
+   * Reconciles this device's name, the user's name, the friends and the groups with the device map, once. Also
+   * retries unfinished revocations of backups.
+   * @returns `false` if something has failed, or waits for another device
+   */
+  async #reconcile(): Promise<boolean> {
+    const { our, deviceName } = this.#port;
+    if (this.#isNew || !this.inside.includes(our) || this.#subscriptions.closed) return true;
+    const isAhead = this.inside.some((device) => device !== our && missesGroups(this.#map, device));
+    await this.#map.write({
+      [SPEAKS + our]: NEWEST_PROTOCOL,
+      [FOLLOWS + our]: this.inside.map(short).sort(),
+      [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
+    });
+    await this.#reconcileName();
+    // A failure with the friends or with a revocation must not keep the groups from being reconciled.
+    const [friends, revoked] = await Promise.allSettled([this.#friends.reconcile(), this.revocation.retry()]);
+    const isDone = friends.status === 'fulfilled' && revoked.status === 'fulfilled' && revoked.value;
+    return (await this.#groups.reconcile(this.#retries)) && isDone;
+  }
+
+  /**
+   * Merges the user's name three ways: the side that changed it since the last reconciliation wins. If both did, this
+   * device wins.
+   */
+  async #reconcileName(): Promise<void> {
+    const { agreedName, agree, rename } = this.#port;
+    const [ours, noted, before] = [this.#port.name, this.#map.get(NAME), agreedName()];
+    if (noted !== ours && before === ours && isPersonName(noted)) await rename(noted);
+    else if (noted !== ours) await this.#map.write({ [NAME]: ours });
+    if (this.#port.name !== before) await agree(this.#port.name);
+  }
+}

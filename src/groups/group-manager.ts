@@ -1,0 +1,296 @@
+/**
+ * Implements `node.group` and `node.accept`: opens, creates and joins end-to-end encrypted groups.
+ * docs/protocol/groups.md specifies the protocol.
+ */
+import { isCodeLocal, nextTurn } from '#platform';
+import { flagsOf } from '../base/argument-checks.ts';
+import { HearsayError } from '../base/errors.ts';
+import { facadeOf } from '../base/util/public-api-facade.ts';
+import type { PeerId } from '../base/ids.ts';
+import { lazily } from '../base/util/lazy-import.ts';
+import type { SavedInvite } from '../pals/invite-table.ts';
+import { parseInvite } from '../pals/invite-link.ts';
+import { credentialsOf } from './keys/group-credentials.ts';
+import type { GroupWelcome } from './invites/group-registry-agent.ts';
+import { GroupRegistry } from './invites/group-registry.ts';
+import type { DirectoryHost } from './invites/group-registry.ts';
+import type { Retention } from './messages/message-store.ts';
+import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
+import type { Group, GroupOptions } from './group-types.ts';
+import { isExpelledSince } from './invites/removals-known-to-invite.ts';
+import { InviteRedemptionClient } from './invites/invite-redemption-client.ts';
+import type { InviterPort } from './invites/invite-redemption-client.ts';
+import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
+import { GroupJoiner } from './invites/group-joiner.ts';
+import type { AnyHandle } from './lifecycle/open-group-registry.ts';
+import { offlineText } from './keepers/client/keeper-status-text.ts';
+import { noGroupError } from './api/refusal-errors.ts';
+import { RunningGroups } from './lifecycle/running-groups.ts';
+import type { RunningPort } from './lifecycle/running-groups.ts';
+import type { SchemaValidatingGroupViews } from './api/schema-validating-group-views.ts';
+import { loadSchemaCode, schemaCode } from './api/schema-validator-lazy-import.ts';
+
+const loadLinks = /* @__PURE__ */ lazily(() => import('./invites/any-member/any-member-chunk.ts'));
+
+export type GroupManagerPort = DirectoryHost & InviterPort & RunningPort;
+
+/** Options of `node.group`. */
+export interface OpenOptions<T = unknown> extends GroupOptions<T> {
+  /**
+   * With `false`, only an existing group opens, and none is created. Use it when the user may just have left the group,
+   * for example in another browser tab.
+   * @defaultValue true
+   */
+  readonly create?: boolean;
+}
+
+/** Options of `node.accept`. */
+export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
+  /**
+   * The local name for the group. If you have a group of that name in which you wrote alone, its content is copied into
+   * the joined group, where your friends can read it.
+   * @defaultValue the inviter's name for it
+   */
+  readonly as?: string;
+}
+
+/**
+ * The most times that one call of `node.group` or `node.accept` reopens a group that earlier callers closed (our
+ * choice). The limit ends the wait for a group that stops whenever it opens.
+ */
+const MAX_REOPENINGS = 100;
+/** How long an inviter whose group was closed waits to catch up with a member before it admits, in ms (our choice). */
+const CATCH_UP_MS = 2_000;
+
+/** The properties and methods of a group's handle that apps can reach through the public `Group` object. */
+const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
+  name: true,
+  send: true,
+  edit: true,
+  takeBack: true,
+  unread: true,
+  markRead: true,
+  messages$: true,
+  history: true,
+  history$: true,
+  hasOlder: true,
+  showOlder: true,
+  people: true,
+  people$: true,
+  keepers: true,
+  keepers$: true,
+  attach: true,
+  file: true,
+  show: true,
+  invite: true,
+  placesLeft: true,
+  uninvite: true,
+  mute: true,
+  remove: true,
+  setRole: true,
+  inviters: true,
+  setInviters: true,
+  handOver: true,
+  takeOver: true,
+  proposals: true,
+  follow: true,
+  renew: true,
+  upgrade: true,
+  protocolVersion: true,
+  leave: true,
+  close: true,
+  share: true,
+  events$: true,
+  [Symbol.asyncDispose]: true,
+};
+
+export class GroupManager {
+  readonly #port: GroupManagerPort;
+  readonly directory: GroupRegistry = new GroupRegistry();
+  readonly running: RunningGroups;
+  readonly #newcomer: GroupJoiner;
+  /** The joins in progress, by the hash of the invite's token. */
+  readonly #joining = new Map<string, Promise<AnyHandle>>();
+  /**
+   * For each group handle, a promise that resolves one event-loop turn after the latest caller got the handle. The next
+   * caller of `node.group` waits for it, so that it can reopen the group if the earlier caller closes it at once, as
+   * React's StrictMode does.
+   */
+  readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
+  readonly #facades = new WeakMap<AnyHandle, SchemaValidatingGroupViews>();
+  #links: AnyMemberLinks | undefined;
+
+  constructor(port: GroupManagerPort) {
+    this.#port = port;
+    this.running = new RunningGroups(port, this.directory, async (...given) =>
+      (await this.#loadLinks()).own.make(...given),
+    );
+    this.#newcomer = new GroupJoiner(port, this.directory, this.running);
+    // Detects any-member invite links: a grant that has not ended, and whose device is no member, belongs to a link
+    // key.
+    const hasLinks = ({ shell }: AnyHandle): boolean =>
+      shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
+    const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
+    port.invites.beforeRevoke = (which) =>
+      isNoted() || this.running.handles.some(hasLinks)
+        ? this.#loadLinks().then(({ own }) => own.takeBack(which))
+        : undefined;
+    port.invites.isBarred = (group) =>
+      this.running.handles.some(({ name, shell }) => name === group && shell?.members.roles?.mayInvite === false);
+    // Start tracking the use of a group's any-member invite links. If their code cannot be loaded, it is tried again
+    // when the group's members next change.
+    const follow = (handle: AnyHandle): unknown =>
+      this.#loadLinks().then(
+        ({ own }) => own.follow(handle),
+        () => undefined,
+      );
+    this.running.opened$.subscribe((handle) => {
+      if (isNoted()) follow(handle);
+      handle.people$.subscribe(() => hasLinks(handle) && follow(handle));
+    });
+  }
+
+  /** Loads the code for any-member links, which work while the inviter is offline. */
+  async #loadLinks(): Promise<AnyMemberLinks> {
+    const { AnyMemberLinks } = await loadLinks();
+    return (this.#links ??= new AnyMemberLinks({ node: this.#port, directory: this.directory, running: this.running }));
+  }
+
+  /**
+   * @param folder the id of the node's data directory on disk, if it has one. A copy of the directory has another id
+   */
+  async start(folder?: string): Promise<void> {
+    const admission = async () => (await this.#loadLinks()).admission;
+    await this.directory.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
+    // A node in a browser starts even if it cannot load the code that delivers goodbyes to groups left while offline.
+    // The next `leave`, `accept` or start tries again.
+    this.running.resumePendingLeaves().catch(() => undefined);
+  }
+
+  get names(): readonly string[] {
+    return [...this.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? [] : name)).sort();
+  }
+
+  /**
+   * A sentence for the node's reachability report (`Reach`) that says whether friends get this node's messages while it
+   * is offline.
+   */
+  get offlineText(): string | undefined {
+    return offlineText(...this.running.handles);
+  }
+
+  /** The name of the person who has this device, in the first open group that lists it. */
+  nameOf(peer: PeerId): string | undefined {
+    return this.running.people.find(({ devices }) => devices.includes(peer))?.name;
+  }
+
+  /** Whether an open group lists this peer as a device of the local user. */
+  isOurs(peer: PeerId): boolean {
+    return this.running.people.some(({ me, devices }) => me && devices.includes(peer));
+  }
+
+  async group<T>(name: string, given?: OpenOptions<T>): Promise<Group<T>> {
+    expectName('name', name);
+    const options = groupOptionsOf(given);
+    const { create } = flagsOf(options, { create: true });
+    if (lacksCodeFor(options)) await loadForSchema();
+    return this.#handOut(await this.#open(name, create, options), create, options);
+  }
+
+  async #open<T>(name: string, create: boolean, options: GroupOptions<T>): Promise<AnyHandle> {
+    const keep = this.#retentionOf(options);
+    if (!create && !(await this.running.has(name))) throw noGroupError(name);
+    return this.running.open(name, keep, (options.retention ?? options.keep) !== undefined);
+  }
+
+  /**
+   * Returns an opened group to one caller. Concurrent callers get it one event-loop turn apart, and reopen it if an
+   * earlier caller has closed it by then. React's StrictMode needs that: it opens, closes and opens within one turn,
+   * but its close can only run once the first call has returned the group.
+   */
+  async #handOut<T>(opened: AnyHandle, create: boolean, options: GroupOptions<T>): Promise<Group<T>> {
+    let handle = opened;
+    for (let tries = 1; tries <= MAX_REOPENINGS; tries += 1) {
+      const earlier = this.#turns.get(handle) ?? Promise.resolve();
+      this.#turns.set(
+        handle,
+        earlier.then(() => new Promise((resolve) => nextTurn(resolve))),
+      );
+      await earlier;
+      if (!this.running.isEnding(handle)) {
+        handle.use(options);
+        const facade = facadeOf<Group>(handle, PUBLIC_MEMBERS);
+        if (schemaCode === undefined) return facade as Group<T>;
+        const facades = this.#facades.get(handle) ?? new schemaCode.SchemaValidatingGroupViews();
+        this.#facades.set(handle, facades);
+        return facades.for(handle, facade, options.schema) as Group<T>;
+      }
+      handle = await this.#open(handle.name, create, options);
+    }
+    throw new HearsayError('HEARSAY_CLOSED', {
+      field: 'group',
+      message: `The group "${handle.name}" closed ${MAX_REOPENINGS} times while this call waited for it.`,
+    });
+  }
+
+  async accept<T>(link: string, given?: AcceptOptions<T>): Promise<Group<T>> {
+    const options = groupOptionsOf(given);
+    const { as } = options;
+    if ((link as unknown) instanceof Promise)
+      throw new HearsayError('HEARSAY_BAD_INVITE', {
+        field: 'link',
+        message: 'accept() got a promise. Did you forget "await" before invite()?',
+      });
+    if (as !== undefined) expectName('as', as);
+    const keep = this.#retentionOf(options);
+    // Parse at time 0 to skip the expiry check: an expired invite link still opens the group for a device that has
+    // joined.
+    const invite = parseInvite(link, 0);
+    if (lacksCodeFor(options)) await loadForSchema();
+    const inviter =
+      invite.group === undefined
+        ? new InviteRedemptionClient(link, invite, this.#port, this.directory)
+        : (await this.#loadLinks()).redeemerOf(link, invite);
+    const { hash } = inviter;
+    // A device that has joined by this link already needs neither the inviter nor a link that is still valid.
+    const joined = this.directory.nameOf(({ invite }) => invite === hash);
+    if (joined !== undefined && !this.#joining.has(hash)) return this.group(joined, options);
+    const joining = this.#joining.get(hash) ?? this.#newcomer.join(inviter, as, keep);
+    this.#joining.set(hash, joining);
+    try {
+      return await this.#handOut(await joining, false, options);
+    } finally {
+      if (this.#joining.get(hash) === joining) this.#joining.delete(hash);
+    }
+  }
+
+  async #admit(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<GroupWelcome> {
+    const wasClosed = !this.running.handles.some((open) => open.name === name);
+    const handle = await this.running.openForFriends(name);
+    // A closed group receives no statements, so this device may have been removed, or lost the right to invite.
+    if (wasClosed) await handle.caughtUp(CATCH_UP_MS);
+    const { isOwn = false, by, again = [] } = invite;
+    await handle.command((core) => {
+      // A device that was removed after the invite was made counts as an earlier user, whose removal ends the invite.
+      const isEarlierUser = again.includes(device) || isExpelledSince(invite, core.members, device);
+      core.letIn(device, isOwn, called, isEarlierUser ? by : by.filter((one) => one !== device));
+    });
+    const group = this.directory.groups.get(name)!;
+    return { name, ...credentialsOf(group), person: isOwn ? (group.person ?? this.#port.our) : device };
+  }
+
+  #retentionOf<T>(options: GroupOptions<T>): Retention {
+    return retentionOf(options, Math.floor(this.#port.limits.maxSavedBytes / 2));
+  }
+}
+
+/** Loads the code for schemas in parallel with that for groups, so that a schema costs no second round trip. */
+const loadForSchema = (): Promise<unknown> => Promise.all([loadSchemaCode(), import('./group-chunk.ts')]);
+
+/**
+ * Whether the options have a schema, and a browser has yet to fetch the code that applies schemas. Node loads that code
+ * with its first group.
+ */
+function lacksCodeFor({ schema }: Pick<GroupOptions, 'schema'>): boolean {
+  return !isCodeLocal && schema !== undefined && schemaCode === undefined;
+}

@@ -1,0 +1,406 @@
+/** The types of groups: `node.group` and `node.accept` return a {@link Group}. */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import type { Observable } from 'rxjs';
+import type { Attachment } from './files/attachment.ts';
+import type { GroupFile } from './files/file-api-interfaces.ts';
+import type { FileSource } from './files/storage/file-store.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { Replica } from './sync/anti-entropy.ts';
+
+export interface GroupOptions<T = unknown> {
+  /**
+   * Any Standard Schema (zod, valibot, arktype). It types `send` and every message, and must validate synchronously.
+   */
+  readonly schema?: StandardSchemaV1<unknown, T>;
+  /**
+   * How much of the group's history this device stores. Past the limit, the device drops the oldest messages of the
+   * person who wrote most.
+   * @defaultValue 10,000 messages and 16 MiB
+   */
+  readonly retention?: { readonly messages?: number; readonly bytes?: number };
+  /** @deprecated Use {@link retention}. */
+  readonly keep?: { readonly messages?: number; readonly bytes?: number };
+  /**
+   * How many messages {@link Group.history} begins with, so that a long group opens fast. {@link Group.showOlder} adds
+   * more of them.
+   * @defaultValue all
+   */
+  readonly latest?: number;
+  /**
+   * Limits for attached files. A file in a new message is downloaded automatically if it has at most `load` bytes,
+   * unless the browser reports a mobile connection. When the files of others exceed `quota` bytes, this device deletes
+   * the oldest ones of the person who sent most.
+   * @defaultValue 16 MiB and 1 GiB, or less in a browser that has less storage
+   */
+  readonly files?: {
+    readonly load?: number;
+    readonly quota?: number;
+    /** @deprecated Use `quota`. */
+    readonly keep?: number;
+  };
+}
+
+export interface SendOptions {
+  /** If true, only members who are online now get the message, and nobody stores it. @defaultValue false */
+  readonly ephemeral?: boolean;
+  /** @deprecated Use `ephemeral: true` in place of `keep: false`. */
+  readonly keep?: boolean;
+}
+
+/** A message in a group. */
+export interface Message<T = unknown> {
+  readonly id: string;
+  /** The author, proven by a signature. */
+  readonly from: { readonly id: PeerId; readonly name: string; readonly me: boolean };
+  readonly data: T;
+  /** When the author wrote the message, in ms since 1970, by the author's clock. */
+  readonly at: number;
+  /**
+   * True if the message arrived while this process was running, and you were a member already. Use it for
+   * notifications.
+   */
+  readonly isNew: boolean;
+  /** `false` if the message was sent with `ephemeral: true`. */
+  readonly kept: boolean;
+  /** Set if the author has edited the message. */
+  readonly edited?: true;
+  /**
+   * Delivery receipts, on your own messages: the ids of the people who have the message, as far as this device knows.
+   * Incomplete in groups of more than 16 devices.
+   */
+  readonly reached?: readonly PeerId[];
+}
+
+/**
+ * A person's role in a group:
+ * - `owner`: names admins, chooses who may invite, and removes anybody. At first it is the creator.
+ * - `admin`: removes members and readers, and changes their roles.
+ * - `member`: writes, invites unless only admins may, and removes those whom they let in.
+ * - `reader`: reads.
+ */
+export type Role = 'owner' | 'admin' | 'member' | 'reader';
+
+/** The group's invite policy. The owner and the admins may always invite, and readers never. */
+export type Inviters = 'members' | 'admins';
+
+/** A person who is proposed as the group's owner, and whom this device has not accepted as such. */
+export interface Proposal {
+  /** The id of the proposed owner, for {@link Group.follow}. */
+  readonly person: PeerId;
+  readonly name: string;
+  /** The person who made the proposal. After {@link Group.takeOver}, that is the proposed owner. */
+  readonly by: PeerId;
+  /** True if a former owner signed two conflicting handovers: this one, and the one that this device has accepted. */
+  readonly isRival: boolean;
+}
+
+/** A person in a group, with all their devices. */
+export interface Person {
+  readonly id: PeerId;
+  /** The name that this person has chosen. Nobody verifies it. */
+  readonly name: string;
+  readonly me: boolean;
+  /** In a group of protocol v1 or v2, everybody is a `member`. */
+  readonly role: Role;
+  /** The ids of this person's nodes. */
+  readonly devices: readonly PeerId[];
+  readonly online: boolean;
+  readonly muted: boolean;
+  /** The value that the person last passed to {@link Group.show}. `null` while they are offline. */
+  readonly status: unknown;
+}
+
+/** A store-and-forward peer: a friend who is not in the group, and whose node stores its encrypted messages. */
+export interface Keeper {
+  readonly id: PeerId;
+  /** The name that this friend has chosen, if this device knows it. */
+  readonly name?: string;
+  /**
+   * True if the keeper has all messages and documents that this device has, and your latest files except
+   * {@link notKept}. You can go offline, and the others still get these.
+   */
+  readonly hasAll: boolean;
+  /**
+   * Files that you sent within the last day and that the keeper does not store: they are beyond your latest 8 MiB, or
+   * it has no room. Others only get them from a member who is online. Absent if there are none.
+   */
+  readonly notKept?: readonly Attachment[];
+}
+
+/** A problem worth logging. */
+export interface GroupEvent {
+  /**
+   * The kind of problem:
+   * - `invalid`: a message does not fit the schema, so it is not shown. Or your status in a document is no JSON.
+   * - `two-faced`: a person signed two different messages with one number, or two handovers. Members may have different
+   *   ones.
+   * - `proposal`: a `person` is proposed as the owner. See {@link Group.proposals}.
+   * - `removed`: somebody removed this device.
+   * - `unheard`: this device is removing a `person`, or making one a reader, while members are offline who may have
+   *   seen more of that person than it has.
+   * - `revoked`: a removal deleted messages or the admission of a `person`, which its author had not seen. So does
+   *   making the person a reader.
+   * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed devices
+   *   get nothing new, and the node of a member who has the right removes them again. If the author had lost the role
+   *   for it, the person is back until somebody removes them again.
+   * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
+   * - `not-linked`: another device of yours could not be let into this group.
+   * - `not-upgraded`: a device of a `person` has missed the group's upgrade, and this device, which was admitted after
+   *   it, cannot reach that one. A new invite link makes it follow.
+   * - `keeper`: a friend who stores messages for the group lost something, or gave something that members did not put
+   *   there.
+   * - `too-large`: shared data, or what you show in a document, are too large for others.
+   * - `not-saved`: this device cannot save a document, so the changes are gone when the app ends, unless others have
+   *   them. Or it is full, and stores fewer messages of others, or no more files.
+   * - `restored`: this node runs on a copy of its directory, such as a backup. Newer data are missing until a
+   *   member who has them is online.
+   * - `bad-file`: a member sent other data than the requested file. This device asks other members.
+   * - `stopped`: this device can no longer read or write the group, so it has closed. `node.group` opens it anew.
+   */
+  readonly name:
+    | 'invalid'
+    | 'two-faced'
+    | 'proposal'
+    | 'removed'
+    | 'unheard'
+    | 'revoked'
+    | 'removal-undone'
+    | 'lost-device'
+    | 'not-linked'
+    | 'not-upgraded'
+    | 'keeper'
+    | 'too-large'
+    | 'not-saved'
+    | 'restored'
+    | 'bad-file'
+    | 'stopped';
+  readonly person?: PeerId;
+  readonly reason: string;
+}
+
+/** The result of {@link Group.share}: a function that ends the sharing. */
+export interface Shared {
+  (): void;
+  /** Call this method after you changed the shared data, so that others get the change at once. */
+  changed(): void;
+}
+
+/**
+ * An end-to-end encrypted group. Only members can read it, and every member eventually gets every message.
+ * @example
+ * const trip = await node.group('trip');
+ * trip.messages$.subscribe(({ from, data }) => console.log(`${from.name}: ${data}`));
+ * await trip.send('I have the tickets');
+ * console.log(await trip.invite()); // a link for one friend, who calls node.accept(link)
+ */
+export interface Group<T = unknown> extends AsyncDisposable {
+  readonly name: string;
+  /**
+   * Sends a message to everyone in the group. Resolves once it is on your disk. Absent members get it later.
+   * @param data up to 1 MiB
+   * @param options.ephemeral If true, only members who are online now get it, and nobody stores it. At most 50 a
+   *   second, and 64 KiB each.
+   * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`,
+   *   `HEARSAY_CLOSED`, `HEARSAY_REFUSED` for a reader
+   */
+  send(data: T, options?: SendOptions): Promise<void>;
+  /**
+   * Stores a photo, a video or any other file. The result is plain data for a message or a document, and {@link file}
+   * finds the content.
+   * @param source a File, a Blob, bytes, a stream, or in Node a path. Up to 4 GiB
+   * @param about replaces the name and the media type
+   * @example await trip.send({ text: 'the view', photo: await trip.attach(input.files[0]) })
+   * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_STORE_FAILED` if the disk is full,
+   *   `HEARSAY_NOT_SUPPORTED` without a `dir`, `HEARSAY_REFUSED` for a reader
+   */
+  attach(source: FileSource, about?: { readonly name?: string; readonly type?: string }): Promise<Attachment>;
+  /**
+   * The file behind an attachment, from everyone in the group who has it.
+   * @example img.src = URL.createObjectURL(await trip.file(data.photo).blob())
+   * @throws HearsayError `HEARSAY_BAD_DATA`
+   */
+  file(attachment: Attachment): GroupFile;
+  /**
+   * Replaces the data of one of your own messages. The message keeps its position in {@link history}, with `edited`.
+   * Others may still have the earlier data.
+   * @param id of the message
+   * @throws HearsayError as {@link send} does, `HEARSAY_REFUSED` for a message of somebody else, and
+   *   `HEARSAY_NOT_SUPPORTED` in a group of protocol v1
+   */
+  edit(id: string, data: T): Promise<void>;
+  /**
+   * Takes back one of your own messages. It leaves everybody's {@link history} for good, whatever edit follows. Members
+   * and keepers erase its content and that of its edits, unless it was sent under group protocol v1 or v2: see
+   * docs/guides/invites-and-removal.md. Throws as {@link edit} does, but works for a reader, and for a message that
+   * this device has pruned. Resolves once the take-back is on disk and the message's files are deleted.
+   */
+  takeBack(id: string): Promise<void>;
+  /** Every message once, yours included: first the stored ones, oldest first, then each new one. */
+  readonly messages$: Observable<Message<T>>;
+  /** The stored messages in order. */
+  readonly history: readonly Message<T>[];
+  /** Emits {@link history} now, and a new array after each change. Made for React and Svelte. */
+  readonly history$: Observable<readonly Message<T>[]>;
+  /** Messages of others that came since you joined, and since the last {@link markRead} on any of your devices. */
+  readonly unread: readonly Message<T>[];
+  /**
+   * Marks all messages as read. Call it when your user has seen them. {@link history$} emits, so that the app can
+   * update its display of {@link unread}.
+   */
+  markRead(): Promise<void>;
+  /** With the option `latest`: whether this device stores messages that are older than {@link history}. */
+  readonly hasOlder: boolean;
+  /**
+   * Puts older messages ahead of {@link history}, for somebody who scrolls up. They are not new, so {@link messages$}
+   * does not have them.
+   * @param count how many at most. 100 by default
+   */
+  showOlder(count?: number): Promise<void>;
+  /** Everyone in the group, online or not. */
+  readonly people: readonly Person[];
+  /** Emits {@link people} now, and a new array after each change. */
+  readonly people$: Observable<readonly Person[]>;
+  /**
+   * The store-and-forward peers that are online: friends who store messages for offline members, and cannot read them.
+   */
+  readonly keepers: readonly Keeper[];
+  /** Emits {@link keepers} now, and after each change. */
+  readonly keepers$: Observable<readonly Keeper[]>;
+  /**
+   * Shares an ephemeral status, such as typing or a cursor. It disappears when you go offline.
+   * @throws HearsayError as {@link send} does
+   */
+  show(status: unknown): Promise<void>;
+  /**
+   * Makes an invite link for a friend. It works once, for 7 days, and by default only while this node is running. The
+   * first person to use it gets in, and can read the history.
+   * @param options.people how many people can use it, 1 to 32: a link for the whole family. Each person counts as one
+   *   use, also by opening it twice
+   * @param options.device adds a device of your own, under your name
+   * @param options.befriend By default, everybody who uses the link also becomes your friend, whom your apps under
+   *   `withGossip` hear and tell. With `false` they only join the group
+   * @param options.anyMember The link also works while this node is offline. It names up to four other devices in the
+   *   group, with their addresses, and any of them can admit the newcomer on your behalf. Until it is used or taken
+   *   back, each use counts as a device that you let in. Not with `device`
+   * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node (with `anyMember`: nor any other member),
+   *   `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED` if the group is full, `HEARSAY_BAD_CONFIG`, and with `anyMember`
+   *   `HEARSAY_NOT_SUPPORTED` in group protocol v1, and `HEARSAY_REFUSED` if your role does not allow it
+   */
+  invite(options?: {
+    readonly people?: number | undefined;
+    readonly device?: boolean | undefined;
+    readonly befriend?: boolean | undefined;
+    readonly anyMember?: boolean | undefined;
+  }): Promise<string>;
+  /**
+   * How many people can still use an invite link that this device made. 0 if it expired or was taken back, and while
+   * your role does not allow inviting. With `anyMember`, it counts the uses that this device has heard of.
+   * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
+   */
+  placesLeft(link: string): number;
+  /**
+   * Revokes an invite link that this device made, so that nobody else can use it. People who have used it stay in the
+   * group. Without `link`, it revokes all of this device's links to the group, and those `anyMember` links of your
+   * other devices that this one has heard of. An `anyMember` link stops working at each member once that member hears
+   * of the revocation. An admission by such a link that this device had not heard of is undone.
+   * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that this device did not make. For an `anyMember` link, it
+   *   also throws as {@link remove} does
+   */
+  uninvite(link?: string): Promise<void>;
+  /**
+   * Hides a person's messages. `mute(person, false)` brings them all back.
+   * @param options.everywhere on all your devices. By default, only on this one
+   */
+  mute(person: PeerId, on?: boolean, options?: { readonly everywhere?: boolean }): Promise<void>;
+  /**
+   * Removes a person whom you let in, directly or through others, or a lost device of yours that another of your
+   * devices let in. In a group with roles, the owner may remove anybody, and admins may remove members and readers. The
+   * removal covers all devices and backups of the person, and rotates the group key. An invite link of yours that let
+   * the person in is revoked, too. Messages and invites of the person that this device has not seen stop counting for
+   * everybody.
+   * @param id of the person, or of one of your own `devices`. With the id of this device, the call is {@link leave},
+   *   and deletes the group here. Your own `id` in `people` is that of your first device: on another device, passing it
+   *   removes that first device, or leaves with all devices if that one is no longer a member
+   * @param options.now With `false`, the call refuses while members are offline who may have seen more of the person's
+   *   messages. By default it goes ahead, after the event `unheard`
+   * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default the
+   *   friendship stays
+   * @throws HearsayError `HEARSAY_REFUSED` for somebody whom you may not remove, `HEARSAY_NOT_A_MEMBER`,
+   *   `HEARSAY_OVERLOADED` after 127 removals (group protocol v3: with 1,024 on record), and with `now: false`
+   *   `HEARSAY_UNREACHABLE`, whose `value` has the names of the offline members
+   */
+  remove(id: PeerId, options?: { readonly now?: boolean; readonly unfriend?: boolean | undefined }): Promise<void>;
+  /**
+   * Gives a person another role. The owner names and demotes admins. The owner and admins can turn a member into a
+   * reader, and back. A new reader's messages that this device has not seen stop counting for everybody.
+   * @param options.now With `false`, the call refuses while members are offline who may have seen more messages of a
+   *   new reader, or a change of roles by another device of yours. By default it goes ahead
+   * @throws HearsayError `HEARSAY_NOT_SUPPORTED` in a group of protocol v1 or v2, `HEARSAY_REFUSED` if your role does
+   *   not allow it, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`, and with `now: false` `HEARSAY_UNREACHABLE`
+   */
+  setRole(id: PeerId, role: 'admin' | 'member' | 'reader', options?: { readonly now?: boolean }): Promise<void>;
+  /** The group's invite policy. {@link people$} emits when it changes. */
+  readonly inviters: Inviters;
+  /**
+   * As the owner, chooses who may invite. Links of those who lose the right let nobody in. Throws as {@link setRole}
+   * does.
+   */
+  setInviters(inviters: Inviters, options?: { readonly now?: boolean }): Promise<void>;
+  /** As the owner, makes this person the owner, for good. You become an admin. Throws as {@link setRole} does. */
+  handOver(id: PeerId, options?: { readonly now?: boolean }): Promise<void>;
+  /**
+   * Proposes you as the owner, for a group whose owner is lost. Your own devices accept the proposal at once, and every
+   * other user can accept it by calling {@link follow}. Throws as {@link setRole} does.
+   */
+  takeOver(options?: { readonly now?: boolean }): Promise<void>;
+  /** The people who are proposed as the owner. Ask your user about each. {@link people$} emits when they change. */
+  readonly proposals: readonly Proposal[];
+  /**
+   * Accepts one of the {@link proposals}, on all your devices and for good. Throws as {@link setRole} does.
+   * @param person the proposed owner
+   */
+  follow(person: PeerId): Promise<void>;
+  /**
+   * The version of the group protocol that this group speaks: 1, 2 or 3. Roles and erasure need 3. It rises when a
+   * member calls {@link upgrade}, and {@link people$} emits then.
+   */
+  readonly protocolVersion: number;
+  /**
+   * Moves a group of protocol v1 or v2 to v3, for good. Any member can, also offline. The group keeps its name, people,
+   * messages, documents and files, this object goes on working, and the creator becomes the owner. Members follow by
+   * themselves. Those whose release lacks v3 get a message that tells them to update, and nothing newer until they
+   * have. In a group of protocol v3, this does nothing.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_STORE_FAILED`
+   */
+  upgrade(): Promise<void>;
+  /**
+   * Moves a group of protocol v1 to v2, as {@link upgrade} moves it to v3. Prefer {@link upgrade}, unless a member's
+   * release speaks v2 and cannot be updated. In a newer group, this does nothing.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_STORE_FAILED`
+   */
+  renew(): Promise<void>;
+  /**
+   * Leaves the group for good with this device, which deletes its copy. In contrast, {@link close} only stops the group
+   * until the next start. If nobody is online, the node delivers the goodbye and your last messages later. When your
+   * last device leaves, your backups lose access to the group, too.
+   * @param options.everywhere also removes all your other devices and backups, even those that are switched off
+   * @param options.now as for {@link remove}. It matters if other devices are removed, or you name a `successor`
+   * @param options.successor for the owner: the id of the next owner. Without one, the group has no owner once the
+   *   owner's last device has left, until somebody calls {@link takeOver}
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is no longer a member and others of
+   *   yours still are. With a `successor`, it also throws as {@link handOver} does
+   */
+  leave(options?: {
+    readonly everywhere?: boolean;
+    readonly now?: boolean;
+    readonly successor?: PeerId | null | undefined;
+  }): Promise<void>;
+  /**
+   * Stops the group until you open it again. All callers who opened the group share it, so it stops for all of them.
+   */
+  close(): Promise<void>;
+  /** Replicates your own kind of shared data, such as any CRDT, by anti-entropy. The app stores the data itself. */
+  share(name: string, replica: Replica): Shared;
+  /** Problems worth logging. The first subscriber also gets those that came before it. */
+  readonly events$: Observable<GroupEvent>;
+}

@@ -1,0 +1,212 @@
+/**
+ * The newcomer's client for an ordinary group invite: redeems the token at the inviter, and asks for the welcome
+ * (docs/protocol/joining.md, "At the inviter").
+ */
+import { filter, firstValueFrom, map, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
+import { isPeerId, readHex } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { isName } from '../../marks/name-validation.ts';
+import { parseInvite } from '../../pals/invite-link.ts';
+import type { Invite } from '../../pals/invite-link.ts';
+import { memberHash } from '../../pals/invite-table.ts';
+import { refusalError } from '../../pals/invites.ts';
+import type { Invites } from '../../pals/invites.ts';
+import type { PalsHandle } from '../../pals/pals-handle.ts';
+import { after } from '../api/node-clock-rxjs-timer.ts';
+import { isSpoken } from '../keys/group-credentials.ts';
+import { groupPath, welcomePath } from './group-registry-agent.ts';
+import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './group-registry-agent.ts';
+import type { GroupRegistry } from './group-registry.ts';
+import { SECRET_BYTES } from '../keys/group-crypto.ts';
+
+export interface InviterPort {
+  readonly our: PeerId;
+  /** The user's name. */
+  readonly name: string;
+  readonly clock: Clock;
+  readonly pals: PalsHandle;
+  readonly invites: Invites;
+  /** Resolves once there is a link to the peer. */
+  connect(addresses: readonly string[], peer: PeerId): Promise<void>;
+}
+
+/** The steps of joining a group by one invite link: at its inviter, or at any member. */
+export interface JoinRoute {
+  /** A hash that identifies the invite without revealing its token. */
+  readonly hash: string;
+  /** The id of the group, if the link names it. */
+  readonly groupId?: string;
+  /**
+   * The contact details of the member who admitted this device and of the link's maker, which a newcomer without a
+   * friend in the group needs in order to dial members. Read them after {@link welcome} has returned the admission.
+   */
+  readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
+  /**
+   * Asks which group the link is for, without using it up. `undefined` if the inviter does not answer that, as in
+   * earlier releases, where only the welcome names the group.
+   */
+  group(): Promise<InvitedTo | undefined>;
+  /**
+   * Redeems the invite link's token, if this way of joining requires that before the newcomer asks to be admitted. A
+   * device that did not get in can use the link again.
+   */
+  redeem(): Promise<void>;
+  /** Asks for this device's admission, and gets the group's credentials. */
+  welcome(): Promise<GroupWelcome>;
+}
+
+/** How long a newcomer waits for an answer, in ms. Our choice: as long as a poke waits. */
+const ANSWER_MS = 30_000;
+/** How long to wait for an inviter who has accepted the token to add this node as a friend, in ms (our choice). */
+const FRIEND_MS = 5_000;
+
+export class InviteRedemptionClient implements JoinRoute {
+  readonly hash: string;
+  readonly #link: string;
+  readonly #invite: Invite;
+  readonly #token: string;
+  readonly #port: InviterPort;
+  readonly #directory: GroupRegistry;
+
+  /** @param invite the parsed link */
+  constructor(link: string, invite: Invite, port: InviterPort, directory: GroupRegistry) {
+    this.#link = link;
+    this.#invite = invite;
+    const { token } = this.#invite;
+    this.#token = readHex(token, 0, token.length);
+    this.hash = memberHash(token);
+    this.#port = port;
+    this.#directory = directory;
+  }
+
+  get asHost(): JoinRoute['asHost'] {
+    const { isGuest, inviter: id, addresses } = this.#invite;
+    return isGuest === true ? { guestOf: { id, addresses } } : {};
+  }
+
+  async group(): Promise<InvitedTo | undefined> {
+    const { inviter, addresses, name } = this.#invite;
+    parseInvite(this.#link, this.#port.clock.now());
+    if (inviter === this.#port.our) return undefined;
+    await this.#port.connect(addresses, inviter).catch((error: unknown) => {
+      throw explained(error, name);
+    });
+    const { said } = await this.#ask(groupPath(this.#token));
+    return isInvitedTo(said) ? said : undefined;
+  }
+
+  /**
+   * Redeems the invite link's token at the inviter, which makes both nodes friends unless the link was made with
+   * `befriend: false`.
+   */
+  async redeem(): Promise<void> {
+    try {
+      await this.#port.invites.redeem(this.#link, true);
+    } catch (error) {
+      if ((error as HearsayError).code === 'HEARSAY_INVITE_USED' && (await this.#isFriend())) return;
+      throw explained(error, this.#invite.name);
+    }
+  }
+
+  async welcome(): Promise<GroupWelcome> {
+    const { refused, said } = await this.#ask(welcomePath(this.#token, this.#port.name));
+    if (refused !== undefined) throw refusalError(refused, REFUSALS);
+    if (isWelcome(said)) return said;
+    throw refusalError('update-hearsay', REFUSALS);
+  }
+
+  /**
+   * Whether an earlier attempt redeemed the token. If only the answer was lost, this node has added the inviter as a
+   * pal, and the inviter adds this node as soon as they are connected.
+   */
+  async #isFriend(): Promise<boolean> {
+    const { pals, clock } = this.#port;
+    const { inviter } = this.#invite;
+    if (pals.mutuals().includes(inviter) || !pals.targets().includes(inviter)) return pals.mutuals().includes(inviter);
+    const near = pals.changes$.pipe(
+      filter(({ type, peer }) => type === 'near' && peer === inviter),
+      map(() => true),
+    );
+    return firstValueFrom(merge(near, after(clock, FRIEND_MS).pipe(map(() => false))));
+  }
+
+  #ask(path: string): Promise<DirectoryAnswer> {
+    const { inviter, name } = this.#invite;
+    return answerOf(this.#directory.ask(inviter, path), this.#port.clock, () => unreachable(name));
+  }
+}
+
+/**
+ * Waits for the first answer of a peer's `groups` agent, for at most {@link ANSWER_MS}.
+ * @param late makes the error for a timeout
+ */
+export function answerOf(
+  asked$: Observable<DirectoryAnswer>,
+  clock: Clock,
+  late: () => Error,
+): Promise<DirectoryAnswer> {
+  const late$ = after(clock, ANSWER_MS).pipe(
+    map(() => {
+      throw late();
+    }),
+  );
+  return firstValueFrom(merge(asked$, late$));
+}
+
+export function isInvitedTo(data: unknown): data is InvitedTo {
+  if (typeof data !== 'object' || data === null) return false;
+  const { name, id } = data as Readonly<Record<string, unknown>>;
+  return isName(name) && typeof id === 'string';
+}
+
+export function isWelcome(data: unknown): data is GroupWelcome {
+  if (typeof data !== 'object' || data === null) return false;
+  const { name, creator, secret, person, rules = 1 } = data as Readonly<Record<string, unknown>>;
+  const isKnown = typeof rules === 'number' && isSpoken({ rules });
+  const isFull = isName(name) && isPeerId(creator) && isPeerId(person);
+  return isKnown && isFull && isBytes(secret) && secret.length === SECRET_BYTES;
+}
+
+/**
+ * Rewords `HEARSAY_UNREACHABLE` for a newcomer, and leaves other errors as they are.
+ * @param name the inviter's name
+ */
+function explained(error: unknown, name: string | undefined): unknown {
+  return (error as HearsayError).code === 'HEARSAY_UNREACHABLE' ? unreachable(name, error) : error;
+}
+
+/**
+ * The error for an inviter who does not answer.
+ * @param name the inviter's name
+ */
+function unreachable(name: string | undefined, cause?: unknown): HearsayError {
+  const [whose, whom] = name === undefined ? ['The node of your friend', 'your friend'] : [`${name}'s node`, name];
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'link',
+    message: `${whose} does not answer. Ask ${whom} to start the app, then try again. The link is still good.`,
+    cause,
+  });
+}
+
+/** The errors for an inviter's refusals, beyond those that all invites share. */
+const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+  'bad-invite': [
+    'HEARSAY_BAD_INVITE',
+    'You are friends now, but this invite is not for a group. Ask for one from `group.invite()`.',
+  ],
+  'not-a-member': ['HEARSAY_NOT_A_MEMBER', 'The inviter is no longer in the group. Ask somebody else for an invite.'],
+  'update-hearsay': [
+    'HEARSAY_BAD_INVITE',
+    'This group needs a newer version than yours. Update hearsay, then use the same link again.',
+  ],
+  full: [
+    'HEARSAY_OVERLOADED',
+    'The group is full, or the inviter has let in as many as one person may. Ask somebody else for an invite.',
+  ],
+  'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
+};

@@ -1,0 +1,209 @@
+/**
+ * A node's client connections to keepers, which all its groups share, and its mailbox at each. A friend may run a
+ * release without a keeper, which refuses subscriptions. So only one group subscribes at first, and the other groups
+ * wait until the friend has accepted that subscription. I/O adapter.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { keepNewest } from '../../../base/util/fifo-eviction.ts';
+import { isPersonName } from '../../../marks/name-validation.ts';
+import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
+import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
+import { KeeperStoreClient } from './keeper-store-client.ts';
+import type { KeeperStoreEvents } from './keeper-store-client.ts';
+import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
+import type { Post } from '../server/wire.ts';
+
+/**
+ * Receives each mailbox item for this device.
+ * @param took call it once the content is on disk. The keeper then deletes the item
+ * @returns whether the reader could decrypt the item
+ */
+export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
+
+/** The most undecrypted items that are retained from each keeper: as many as one mailbox holds. */
+const MAX_UNOPENED = 64;
+
+/**
+ * The subscriptions of this node's groups at one keeper. One group subscribes first, as a probe, and the others wait
+ * until the keeper has accepted it.
+ */
+interface Gate {
+  readonly followers: Set<() => void>;
+  isOpen: boolean;
+  /** The subscription to this device's mailbox, once the keeper has accepted a group. */
+  mailbox: RemoteWatch | undefined;
+  asks: (() => void) | undefined;
+  /** Whether the keeper has told its name or its addresses, as it does to friends. */
+  isIntroduced?: boolean;
+  readonly waiting: Set<() => void>;
+}
+
+/** Passes a peer's addresses to connection management. */
+interface LinksByAddress {
+  told(peer: PeerId, addresses: readonly string[]): void;
+}
+
+export class SharedKeeperConnections extends KeeperStoreClient {
+  readonly #friends = new Set<PeerId>();
+  readonly #listeners = new Set<() => void>();
+  readonly #gates = new Map<PeerId, Gate>();
+  readonly #links: LinksByAddress | undefined;
+  /** The display name of each keeper's user. */
+  readonly #names = new Map<PeerId, string>();
+  readonly #our: PeerId;
+  readonly #readers = new Set<MailboxReader>();
+  /** Mailbox items that no group could decrypt, by keeper and number. Their group may open later. */
+  readonly #unopened = new Map<PeerId, Map<number, Uint8Array>>();
+
+  /**
+   * @param topic the keeper agent's topic on the wire
+   * @param links dials keepers that are no friends of this user
+   */
+  constructor(our: PeerId, peers: RemoteAgents, topic: string, links?: LinksByAddress) {
+    super(peers, topic);
+    this.#links = links;
+    this.#our = our;
+  }
+
+  /** The peers that the user has added. */
+  get friends(): readonly PeerId[] {
+    return [...this.#friends];
+  }
+
+  /**
+   * Gives connection management the addresses that members have announced for a keeper, so that it can dial the keeper.
+   */
+  find(keeper: PeerId, addresses: readonly string[]): void {
+    this.#links?.told(keeper, addresses);
+  }
+
+  /** The display name of a keeper's user, if the keeper has sent it. */
+  nameOf(friend: PeerId): string | undefined {
+    return this.#names.get(friend);
+  }
+
+  /** Calls back when the friends change. @returns a function that unsubscribes */
+  onFriends(changed: () => void): () => void {
+    this.#listeners.add(changed);
+    return () => void this.#listeners.delete(changed);
+  }
+
+  palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
+    // A keeper sends its name only to friends. So when a keeper adds this user as a pal (`near`), the groups subscribe
+    // to it again, to get the name.
+    const gate = type === 'near' ? this.#gates.get(peer) : undefined;
+    if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
+    if (type !== 'meet' && type !== 'part') return;
+    if (type === 'meet') this.#friends.add(peer);
+    else this.#friends.delete(peer);
+    for (const changed of [...this.#listeners]) changed();
+  }
+
+  /**
+   * Subscribes to a group's store at a keeper. The first accepted subscription also subscribes to this device's mailbox
+   * there.
+   * @returns a function that unsubscribes
+   */
+  override follow(keeper: PeerId, storeId: string, events: KeeperStoreEvents): () => void {
+    const gate = this.#gates.get(keeper) ?? {
+      followers: new Set(),
+      isOpen: false,
+      mailbox: undefined,
+      asks: undefined,
+      waiting: new Set(),
+    };
+    this.#gates.set(keeper, gate);
+    let end: (() => void) | undefined;
+    const start = (): void => {
+      gate.asks ??= start;
+      if (end !== undefined) {
+        end();
+        events.lost();
+      }
+      end = super.follow(keeper, storeId, {
+        receivedState: (state) => {
+          gate.isIntroduced ||= (state.name ?? state.addresses) !== undefined;
+          if (isPersonName(state.name)) this.#names.set(keeper, state.name);
+          events.receivedState(state);
+        },
+        lost: () => events.lost(),
+        refused: () => events.refused(),
+        linked: () => {
+          events.linked();
+          gate.mailbox ??= this.#watchMailbox(keeper);
+          gate.isOpen = true;
+          for (const next of gate.waiting) if (gate.waiting.delete(next)) next();
+        },
+      });
+    };
+    gate.followers.add(start);
+    if (gate.isOpen || gate.asks === undefined) start();
+    else gate.waiting.add(start);
+    return () => {
+      gate.waiting.delete(start);
+      end?.();
+      if (gate.followers.delete(start) && gate.followers.size === 0) this.#leave(keeper, gate);
+      if (gate.asks !== start) return;
+      gate.asks = undefined;
+      // Only one group at a time tests whether the keeper accepts subscriptions. That group is unsubscribing before it
+      // got an answer, so a waiting group takes over.
+      const [next] = gate.waiting;
+      if (next !== undefined && gate.waiting.delete(next)) next();
+    };
+  }
+
+  /** Ends the mailbox subscription of a keeper that no group needs, which would otherwise be dialled for ever. */
+  #leave(keeper: PeerId, { mailbox: items }: Gate): void {
+    items?.end();
+    this.#gates.delete(keeper);
+    this.#unopened.delete(keeper);
+    this.#names.delete(keeper);
+  }
+
+  post(keeper: PeerId, post: Post, done: (refused: string | undefined) => void): void {
+    this.poke(keeper, POST, post, done);
+  }
+
+  /**
+   * Asks a keeper to delete the encrypted store that holds one file. Keepers of release 9ff840f refuse that as
+   * `forbidden`.
+   */
+  release(keeper: PeerId, storeId: string, done: (refused: string | undefined) => void): void {
+    this.poke(keeper, RELEASE, storeId, done);
+  }
+
+  poke(keeper: PeerId, mark: string, data: unknown, done: (refused: string | undefined) => void): void {
+    this.peers.poke(keeper, this.topic, mark, encodePayload(data), done);
+  }
+
+  /** Offers a reader all mailbox items, also earlier ones that are unread. @returns a function that unsubscribes */
+  onMailboxItems(reads: MailboxReader): () => void {
+    this.#readers.add(reads);
+    for (const [keeper, items] of this.#unopened)
+      for (const [number, bytes] of [...items]) if (reads(bytes, this.#took(keeper, number))) items.delete(number);
+    return () => void this.#readers.delete(reads);
+  }
+
+  #watchMailbox(keeper: PeerId): RemoteWatch {
+    const items = new Map<number, Uint8Array>();
+    this.#unopened.set(keeper, items);
+    return this.peers.watch(keeper, this.topic, `/letters/${this.#our}`, {
+      acked: () => items.clear(),
+      fact: (_mark, payload) => {
+        const item = dataIn(payload);
+        if (!isMailboxItem(item)) return;
+        const { number, bytes } = item;
+        for (const reads of [...this.#readers]) if (reads(bytes, this.#took(keeper, number))) return;
+        items.set(number, bytes);
+        keepNewest(items, MAX_UNOPENED);
+      },
+      rumors: () => undefined,
+      lost: () => undefined,
+      kicked: () => undefined,
+    });
+  }
+
+  #took(keeper: PeerId, number: number): () => void {
+    return () => this.poke(keeper, TOOK, [number], () => undefined);
+  }
+}

@@ -1,0 +1,265 @@
+/**
+ * Removing people and leaving: picks the devices that go, catches up with members before the removal is signed, and
+ * waits for the delivery of this device's goodbye (its removal of itself).
+ */
+import { filter, firstValueFrom, map, merge } from 'rxjs';
+import type { Observable } from 'rxjs';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { claimantOf, isUnanswered } from './grants.ts';
+import type { Grant } from './grants.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import type { GroupEvent, Keeper, Person } from '../group-types.ts';
+import type { HandlePort } from '../api/group-handle-interfaces.ts';
+import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
+import type { PastMembership } from './membership-log.ts';
+import { refusalOf } from '../api/refusal-errors.ts';
+import { RoleChangeSigner } from '../roles/role-change-signer.ts';
+
+/** The methods and fields of the app's `Group` object that are needed to remove people and to leave. */
+export interface DeparturesHost {
+  readonly name: string;
+  readonly shell: GroupShell | undefined;
+  readonly people: readonly Person[];
+  readonly keepers: readonly Keeper[];
+  readonly keepers$: Observable<unknown>;
+  /** Emits the devices that are online: now, and after each change. */
+  readonly online$: Observable<ReadonlySet<PeerId>>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  caughtUp(withinMs: number): Promise<void>;
+  warn(event: GroupEvent): void;
+  /** Emits after `delayMs`, or when the group closes. */
+  after(delayMs: number): Observable<void>;
+}
+
+/** How long a removal waits for members to come online, and then for anti-entropy with them, in ms (our choice). */
+export const CATCH_UP_MS = 2_000;
+/** The polling interval while a removal waits for this device to catch up, in ms (our choice). */
+const POLL_INTERVAL_MS = 50;
+/** How long `leave` waits for a member to receive the goodbye, in ms (our choice). Then `PendingLeaves` takes over. */
+const GOODBYE_MS = 2_000;
+
+export class RemoveAndLeaveOperations {
+  readonly #group: DeparturesHost;
+  readonly #port: HandlePort;
+  #online: ReadonlySet<PeerId> = new Set();
+  /** The wait for links to the user's other devices. It happens once, since some of them may be off for good. */
+  #linking: Promise<unknown> | undefined;
+
+  constructor(group: DeparturesHost, port: HandlePort) {
+    [this.#group, this.#port] = [group, port];
+    group.online$.subscribe((online) => (this.#online = online));
+  }
+
+  /** All devices and spare keys (of backups) of the person who has these devices. */
+  devicesWith(devices: readonly PeerId[]): readonly PeerId[] {
+    const { grants } = this.#group.shell!.members;
+    return [...new Set(devices.flatMap((device) => devicesWith(device, grants)))];
+  }
+
+  /**
+   * Removes devices, after catching up with the members who are online.
+   * @param isPerson whether the other devices and the backup keys of their person go, too
+   * @param isUrgent whether to go ahead while members are offline
+   */
+  async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean): Promise<void> {
+    const group = this.#group;
+    const devicesNow = (): readonly PeerId[] => (isPerson ? this.devicesWith(shown) : shown);
+    await group.command((core) => core.membership.expectRemovable(devicesNow()));
+    const unheard = await this.unheard(shown, isUrgent);
+    if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
+    if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
+    let devices = shown;
+    await group.command((core) => core.remove((devices = devicesNow())));
+    await this.#port.invites.revoke(undefined, { group: group.name, by: devices });
+  }
+
+  /**
+   * Catches up with the members who are online, before a removal.
+   * @param isUrgent if true, it does not wait for offline members to come online
+   * @returns the names of the people who may hold messages or statements of these devices that this device lacks
+   */
+  async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
+    const group = this.#group;
+    const others = (): readonly Person[] =>
+      group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
+    const absent = (): readonly string[] =>
+      devices.every((one) => this.#online.has(one)) ? [] : others().flatMap(({ online, name }) => (online ? [] : name));
+    // Also wait to be in sync with a keeper, which may have messages that this device lacks. That does not replace
+    // waiting for absent members, who may have more than the keeper.
+    const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
+    const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0 && !isReading()));
+    if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
+    if (!this.#online.has(this.#port.our)) return absent();
+    await group.caughtUp(CATCH_UP_MS);
+    const isInStep = others().length === 0 || (await this.#isInStep());
+    await this.#poll(devices);
+    return isInStep ? absent() : others().map(({ name }) => name);
+  }
+
+  /**
+   * Catches up with the members and with the user's other devices, before a change of roles. A charter or a succession
+   * lists all admins and the invite policy, so it would undo a change by those devices that this one has not seen.
+   * @throws HearsayError `HEARSAY_UNREACHABLE` unless `isUrgent`, if offline members may have seen such a change
+   */
+  async catchUpOnRoles(isUrgent: boolean): Promise<void> {
+    const [group, { our }] = [this.#group, this.#port];
+    const siblings = this.devicesWith([our]).filter((one) => one !== our && !group.shell!.members.isSpare(one));
+    if (siblings.length === 0) return void (await this.unheard([], true));
+    const linked$ = group.online$.pipe(filter((online) => [our, ...siblings].every((one) => online.has(one))));
+    await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
+    const unheard = await this.unheard(siblings, isUrgent);
+    if (unheard.length === 0 || isUrgent) return;
+    throw unheardError(group.name, unheard, 'Changes of roles by your other devices', 'could be undone');
+  }
+
+  /**
+   * Fetches the latest messages and statements of these devices by a round trip, since no summary announces a broadcast
+   * that is still in flight. A device announces its latest statements before it answers. One that does not answer only
+   * delays the caller.
+   * @param devices those that are about to be removed or to get another role, or the user's own
+   */
+  async #poll(devices: readonly PeerId[]): Promise<void> {
+    const group = this.#group;
+    const { neighbours } = group.shell!.topic;
+    const isRelayed = devices.some((one) => this.#online.has(one) && !neighbours.includes(one));
+    const asked = neighbours.filter((peer) => isRelayed || devices.includes(peer));
+    if (asked.length === 0) return;
+    // A failure is ignored. If the group accepts no commands, the removal or change of roles that follows fails, too,
+    // and reports the reason.
+    await group.command((core) => core.poll(asked)).catch(() => undefined);
+    await group.caughtUp(CATCH_UP_MS);
+  }
+
+  /**
+   * Waits up to {@link CATCH_UP_MS} until this device has caught up with a member, and returns whether it has. Members
+   * offer a restored device their messages only once they have its grant, which takes a few round trips.
+   */
+  async #isInStep(): Promise<boolean> {
+    for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
+      let isInStep = false;
+      // A failed command proves nothing, so it counts as not caught up.
+      await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => undefined);
+      if (isInStep || waitedMs >= CATCH_UP_MS) return isInStep;
+      await firstValueFrom(this.#group.after(POLL_INTERVAL_MS));
+    }
+  }
+
+  warnUnheard(device: PeerId, people: readonly string[]): void {
+    const reason = `the removal deletes messages and invites that only these members have seen: ${people.join(', ')}`;
+    const person = this.#group.people.find(({ devices }) => devices.includes(device))?.id ?? device;
+    this.#group.warn({ name: 'unheard', person, reason });
+  }
+
+  /**
+   * Signs this device's goodbye.
+   * @param successor the next owner. The succession is signed in the same event, so that members get it and the goodbye
+   *   together
+   * @returns whether a member has received the goodbye, or none needs it
+   */
+  async signGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
+    const group = this.#group;
+    const { our } = this.#port;
+    const isIn = (): boolean => group.people.some(({ me }) => me);
+    const devicesNow = (): readonly PeerId[] => {
+      const all = this.devicesWith([our]);
+      const isLast = all.every((device) => device === our || group.shell!.members.isSpare(device));
+      return isEverywhere || isLast ? all : [our];
+    };
+    const removesOthers = (): boolean => isIn() && devicesNow().length > 1;
+    const expectAllowed = ({ membership, roles }: GroupCore): void => {
+      membership.expectRemovable(devicesNow());
+      if (successor) new RoleChangeSigner(roles!).expectSuccessor(successor);
+    };
+    if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
+    // Check the rights before the leave is recorded in `node.me`, or a refused call would hide the group on the user's
+    // other devices.
+    if (isIn() || successor) await group.command(expectAllowed);
+    if (successor) await this.catchUpOnRoles(isUrgent);
+    const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
+    const unheard = removesOthers() ? await this.unheard(siblings, false) : [];
+    if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
+    // Catching up may have changed the devices and the roles.
+    if (successor || removesOthers()) await group.command(expectAllowed);
+    if (unheard.length > 0) this.warnUnheard(our, unheard);
+    await this.#port.leaves(group.name, devicesNow());
+    await group.command((core) => {
+      if (successor) new RoleChangeSigner(core.roles!).setRole(successor, 'owner');
+      if (core.membership.isIn) core.remove(devicesNow());
+    });
+    const { members } = group.shell!;
+    // Nobody can readmit this device to a group that never had another one.
+    if (group.people.length === 0 && members.members.size === 1) return true;
+    // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
+    if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
+      // The removal may have deleted this device's last messages, and members may have seen their sequence numbers. So
+      // the last number is saved, lest the device reuse one if it is readmitted. The group's creator saves the number
+      // even if no message was deleted. A creator counts as a member even with an empty membership log, so on its
+      // return it could write before it has learned its last number from members.
+      await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
+      return true;
+    }
+    const out = stayOut(group.shell!, our);
+    const taken = group.people.length === 0 ? Promise.resolve(true) : this.isGoodbyeDelivered(GOODBYE_MS);
+    const isTaken = await taken.finally(() => out.unsubscribe());
+    await this.#remember();
+    return isTaken;
+  }
+
+  /**
+   * Saves this device's goodbyes and last sequence number, in case it is readmitted.
+   * @param known the highest sequence number of this device that members retain, and from which it can resume on its
+   *   return. Nothing is saved unless this device has used a higher one
+   */
+  async #remember(known: number = -1): Promise<void> {
+    let past!: PastMembership;
+    await this.#group.command((core) => void ({ past } = core));
+    if (past.number > known) await this.#port.remembers(this.#group.name, past);
+  }
+
+  /** Waits until a member has this device's goodbye. @returns `false` if none has it within `withinMs` */
+  async isGoodbyeDelivered(withinMs: number): Promise<boolean> {
+    const shell = this.#group.shell!;
+    const taken$ = goodbyeDelivered$(shell, this.#port.clock).pipe(
+      filter((taker) => taker === 'member'),
+      map(() => true),
+    );
+    return firstValueFrom(merge(taken$, this.#group.after(withinMs).pipe(map(() => false))));
+  }
+}
+
+/**
+ * The error for a removal while members are offline.
+ * @param people names of the members who may have messages or grants that the removal would delete
+ */
+function unheardError(
+  name: string,
+  people: readonly string[],
+  unseen: string = 'Messages and invites of the removed devices',
+  fate: string = 'would be deleted',
+): HearsayError {
+  return new HearsayError('HEARSAY_UNREACHABLE', {
+    field: 'id',
+    message: `Not everybody in "${name}" is online: ${people.join(', ')}. ${unseen} that only they have seen ${fate}. Try again later, or go ahead all the same with { now: true }.`,
+    value: people,
+  });
+}
+
+/**
+ * All devices and backup keys that have to go so that the person who has this device has no access: those with a grant
+ * of the same person, under any of that person's admissions. A claim that the device has not confirmed with `agree`
+ * counts only if the device has no other grant. Otherwise a member could claim the devices of others, and have them
+ * removed along with its own.
+ */
+function devicesWith(device: PeerId, grants: readonly Grant[]): readonly PeerId[] {
+  const open = grants.filter(({ isOpen }) => isOpen);
+  const answered = new Set(open.filter((grant) => !isUnanswered(grant)).map((grant) => grant.device));
+  const binding = open.filter((grant) => !isUnanswered(grant) || !answered.has(grant.device));
+  const devices = new Set([device]);
+  for (const one of devices) {
+    const people = binding.filter((grant) => grant.device === one).map(claimantOf);
+    for (const grant of binding) if (people.includes(claimantOf(grant))) devices.add(grant.device);
+  }
+  return [...devices];
+}

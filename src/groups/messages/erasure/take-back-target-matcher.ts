@@ -1,0 +1,91 @@
+/**
+ * Decides which entries a take-back covers: the message, its edits and its copies. The answer depends only on the
+ * members and on the headers of the take-back and the entry, so an erased entry can prove that its erasure is valid by
+ * carrying the take-back. docs/protocol/messages.md specifies erasure. Sans-I/O.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { isOfApp } from '../app-entry-log.ts';
+import { appliesTo, partsOfOrigin } from '../duplicate-messages.ts';
+import { idOf, isTakeBack } from '../message-log.ts';
+import type { Entry } from '../message-log.ts';
+import type { Member } from '../../membership/membership-log.ts';
+import { hashOfMessage, isDetached } from '../../keys/group-crypto.ts';
+
+/** Names a message. After a fork an id has two versions, and the hash tells them apart. */
+type Name = readonly [id: string, hash?: string | undefined];
+
+type Position = Pick<Entry, 'author' | 'number'>;
+
+/** Whether the take-back names this entry. It does not check who signed the take-back. */
+export function isNamedBy(entry: Entry, takeBack: Entry): boolean {
+  if (!isDetached(entry.signed) || isTakeBack(entry) || isOfApp(entry) || !appliesTo(entry, takeBack)) return false;
+  const names = namesOf(entry);
+  return namesOf(takeBack).some((name) => names.some((other) => isSameMessage(name, other)));
+}
+
+/** Whether one person wrote both entries: their devices belong to the same person now, or did when they wrote them. */
+export function isSamePerson(members: ReadonlyMap<PeerId, Member>, one: Position, other: Position): boolean {
+  if (one.author === other.author) return true;
+  const [a, b] = [members.get(one.author), members.get(other.author)];
+  return a !== undefined && b !== undefined && (a.person === b.person || ownerOf(a, one) === ownerOf(b, other));
+}
+
+/** An index of take-backs by the ids that they name. */
+export class TakeBackTargetMatcher {
+  readonly #byId = new Map<string, Set<Entry>>();
+
+  constructor(takeBacks: Iterable<Entry>) {
+    for (const takeBack of takeBacks) this.add(takeBack);
+  }
+
+  add(takeBack: Entry): void {
+    for (const id of idsOf(takeBack)) this.#byId.set(id, (this.#byId.get(id) ?? new Set<Entry>()).add(takeBack));
+  }
+
+  delete(takeBack: Entry): void {
+    for (const id of idsOf(takeBack)) {
+      const others = this.#byId.get(id);
+      if (others?.delete(takeBack) === true && others.size === 0) this.#byId.delete(id);
+    }
+  }
+
+  /**
+   * A take-back that erases the entry, if there is one: it must name the entry's message, and be by the same person.
+   */
+  covering(entry: Entry, members: ReadonlyMap<PeerId, Member>): Entry | undefined {
+    if (this.#byId.size === 0) return undefined;
+    for (const id of idsOf(entry))
+      for (const takeBack of this.#byId.get(id) ?? [])
+        if (isSamePerson(members, entry, takeBack) && isNamedBy(entry, takeBack)) return takeBack;
+    return undefined;
+  }
+}
+
+/**
+ * The ids and hashes by which an entry is matched with a take-back. For a message, they are its own and, if it is a
+ * copy, its original's. For an edit or a take-back, they are those of its target.
+ */
+function namesOf({ author, number, signed, changes, origin }: Entry): readonly Name[] {
+  const name: Name = changes === undefined ? [idOf(author, number), hashOfMessage(signed)] : [changes.id, changes.hash];
+  const original = changes === undefined ? origin : changes.origin;
+  return original === undefined ? [name] : [name, partsOfOrigin(original)];
+}
+
+/**
+ * The message ids under which a take-back of this entry may be indexed: its own, or its target's if it is a change, and
+ * that of the original if the message was signed again. No hash is computed, so the lookup is cheap.
+ */
+function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
+  const id = changes?.id ?? idOf(author, number);
+  const original = changes === undefined ? origin : changes.origin;
+  return original === undefined ? [id] : [id, partsOfOrigin(original)[0]];
+}
+
+/** Compares hashes by prefix, since a change of group protocol v2 has only the start of a hash, or none. */
+function isSameMessage([id, hash = '']: Name, [otherId, otherHash = '']: Name): boolean {
+  return id === otherId && (hash.startsWith(otherHash) || otherHash.startsWith(hash));
+}
+
+function ownerOf({ person, former }: Member, { number }: Position): PeerId {
+  return former !== undefined && number <= former.upTo ? former.person : person;
+}

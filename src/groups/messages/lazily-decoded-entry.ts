@@ -1,0 +1,83 @@
+/** Log entries that are decoded from the saved values on first use. */
+import type { PeerId } from '../../base/ids.ts';
+import type { Entry } from './message-log.ts';
+
+/** Messages of one author under one saved key: a block, or a single message. */
+export interface SavedRun {
+  readonly author: PeerId;
+  /** The mean size of one message, in bytes. */
+  readonly size: number;
+  read(author: PeerId, number: number): Entry;
+}
+
+/** A lazily decoded message: a group has thousands that the app never scrolls to. */
+export class LazilyDecodedEntry implements Entry {
+  readonly number: number;
+  readonly #run: SavedRun;
+  #entry: Entry | undefined;
+
+  constructor(run: SavedRun, number: number) {
+    this.number = number;
+    this.#run = run;
+  }
+
+  get author(): PeerId {
+    return this.#run.author;
+  }
+
+  get size(): number {
+    return this.#run.size;
+  }
+
+  get #all(): Entry {
+    return (this.#entry ??= this.#run.read(this.author, this.number));
+  }
+
+  get at(): number {
+    return this.#all.at;
+  }
+
+  get order(): number {
+    return this.#all.order;
+  }
+
+  get seenAt(): number {
+    return this.#all.seenAt!;
+  }
+
+  get data(): unknown {
+    return this.#all.data;
+  }
+
+  get changes(): Entry['changes'] {
+    return this.#all.changes;
+  }
+
+  get origin(): Entry['origin'] {
+    return this.#all.origin;
+  }
+
+  get previousApp(): Entry['previousApp'] {
+    return this.#all.previousApp;
+  }
+
+  get link(): string {
+    return this.#all.link;
+  }
+
+  get signed(): Uint8Array {
+    return this.#all.signed;
+  }
+
+  get takeBack(): Entry['takeBack'] {
+    return this.#all.takeBack;
+  }
+
+  get isExtended(): boolean {
+    return this.#all.isExtended === true;
+  }
+
+  get isUnreadable(): boolean {
+    return this.#all.isUnreadable === true;
+  }
+}

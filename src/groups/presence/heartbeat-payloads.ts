@@ -1,0 +1,160 @@
+/**
+ * Builds and reads the content of heartbeats: a device's status, the number of its last message, and the version of
+ * anti-entropy that it speaks. Heartbeats reach all online members, also through nodes of release 8aa7245, so they
+ * carry the membership statements that those nodes do not forward. A device that comes online gets everybody's last
+ * heartbeat from one neighbour. Sans-I/O.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import type { MessageLog } from '../messages/message-log.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import { fieldsOf } from './failure-detector.ts';
+import type { HeartbeatPlan } from './failure-detector.ts';
+import { PART_BYTES } from '../sync/summaries.ts';
+import type { EphemeralMessage } from '../messages/wire.ts';
+import { SYNC_VERSION } from '../sync/anti-entropy.ts';
+
+/** The most membership statements in one heartbeat (our choice: with 4 KiB each, they leave room for the status). */
+const MAX_STATEMENTS = 4;
+/**
+ * The least interval at which membership statements are accepted from one member's heartbeats, in ms (our choice:
+ * merging a statement costs as much as adding a member).
+ */
+const STATEMENTS_EVERY_MS = 5_000;
+/** The most heartbeats that are retained: as many as a group has devices. */
+const MAX_HEARTBEATS = 256;
+
+interface StoredHeartbeat {
+  readonly number: number;
+  readonly signed: Uint8Array;
+  /** The time by which the device's next heartbeat is due, in ms. */
+  readonly untilMs: number;
+}
+
+export class HeartbeatPayloads {
+  readonly #log: MessageLog;
+  readonly #members: Pick<MembershipLog, 'members' | 'newest'>;
+  /** The last message numbers that members have claimed in heartbeats since the last tick. */
+  readonly #claims = new Map<PeerId, number>();
+  /**
+   * When the membership statements in each member's heartbeats were last accepted, in ms. A member that is not listed
+   * has not been heard from yet, so it still needs the statements that this device's heartbeat carries.
+   */
+  readonly #statementsTakenMs = new Map<PeerId, number>();
+  /**
+   * For each member, the last sequence number in the heartbeat that last caused a request for its missing messages. It
+   * prevents endless requests for numbers that the member skipped after a restore.
+   */
+  readonly #searched = new Map<PeerId, number>();
+  /** The last heartbeat of each device, this one included. */
+  readonly #latest = new Map<PeerId, StoredHeartbeat>();
+  #hasUnsentStatements = true;
+
+  constructor(log: MessageLog, members: Pick<MembershipLog, 'members' | 'newest'>) {
+    this.#log = log;
+    this.#members = members;
+  }
+
+  /**
+   * The data of this device's next heartbeat.
+   * @param neighbours if this device has just come online, it asks the first neighbour for the last heartbeats of the
+   *   online devices
+   */
+  next(
+    our: PeerId,
+    status: unknown,
+    plan?: HeartbeatPlan,
+    neighbours: readonly PeerId[] = [],
+  ): Readonly<Record<string, unknown>> {
+    const statements = this.#hasUnsentStatements ? this.#members.newest(MAX_STATEMENTS) : [];
+    return {
+      status,
+      high: this.#log.high(our),
+      version: SYNC_VERSION,
+      ...(plan && { nextMs: plan.nextMs }),
+      ...(plan && plan.asks.length > 0 && { asks: plan.asks }),
+      ...(plan?.isNew === true && neighbours.length > 0 && { teller: neighbours[0] }),
+      ...(statements.length > 0 && { statements }),
+    };
+  }
+
+  /**
+   * Call it once a heartbeat has been sent, so that the following one does not repeat the membership statements that it
+   * carried.
+   */
+  sent(): void {
+    this.#hasUnsentStatements = false;
+  }
+
+  /** Call it when this device has signed a statement, so that its next heartbeat carries it. */
+  statementSigned(): void {
+    this.#hasUnsentStatements = true;
+  }
+
+  /**
+   * Notes a member's heartbeat.
+   * @returns the member's version of anti-entropy, the membership statements in the heartbeat (at most every few
+   *   seconds), and, if the member has just come online, the neighbour from which it requests everybody's last
+   *   heartbeats
+   */
+  receive(
+    heartbeat: EphemeralMessage,
+    nowMs: number,
+  ): { readonly version: number; readonly statements: readonly Uint8Array[]; readonly teller: unknown } {
+    const { author, data } = heartbeat;
+    const { high, version, statements, teller } = fieldsOf(data);
+    this.remember(heartbeat, nowMs);
+    if (typeof high === 'number') this.#claims.set(author, high);
+    if (typeof version !== 'number') return { version: 1, statements: [], teller };
+    const takenMs = this.#statementsTakenMs.get(author);
+    this.#hasUnsentStatements ||= takenMs === undefined;
+    const isTaken = Array.isArray(statements) && Math.abs(nowMs - (takenMs ?? 0)) >= STATEMENTS_EVERY_MS;
+    this.#statementsTakenMs.set(author, isTaken ? nowMs : (takenMs ?? 0));
+    const list: readonly unknown[] = isTaken ? statements.slice(0, MAX_STATEMENTS) : [];
+    return { version, statements: list.filter(isBytes), teller };
+  }
+
+  /** Retains a heartbeat until the device's next one is due. */
+  remember({ author, number, data, signed }: EphemeralMessage, nowMs: number): void {
+    this.#latest.delete(author);
+    const { nextMs } = fieldsOf(data);
+    if (typeof nextMs === 'number' && signed !== undefined)
+      this.#latest.set(author, { number, signed, untilMs: nowMs + nextMs });
+    keepNewest(this.#latest, MAX_HEARTBEATS);
+  }
+
+  /** Whether a heartbeat is newer than the one that is retained for its author. */
+  isNewer({ author, number }: EphemeralMessage): boolean {
+    return number > (this.#latest.get(author)?.number ?? 0);
+  }
+
+  left(device: PeerId): void {
+    this.#latest.delete(device);
+  }
+
+  /**
+   * The heartbeats that are not overdue, as many as fit one anti-entropy message, for a device that has just come
+   * online.
+   */
+  all(but: PeerId, nowMs: number): readonly Uint8Array[] {
+    let bytes = 0;
+    return [...this.#latest].reverse().flatMap(([device, { signed, untilMs }]) => {
+      if (device === but || untilMs < nowMs || bytes + signed.length > PART_BYTES) return [];
+      bytes += signed.length;
+      return [signed];
+    });
+  }
+
+  /** Whether a heartbeat since the last tick has named a message that this device lacks. */
+  tick(): boolean {
+    const claims = [...this.#claims];
+    this.#claims.clear();
+    const lacking = claims.filter(([author, number]) => {
+      if (number > this.#log.high(author)) return number <= (this.#members.members.get(author)?.upTo ?? 0);
+      return this.#searched.get(author) !== number && this.#log.lacks({ [author]: [0, number] });
+    });
+    for (const [author, number] of lacking) this.#searched.set(author, number);
+    return lacking.length > 0;
+  }
+}

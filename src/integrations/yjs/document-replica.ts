@@ -1,0 +1,462 @@
+/**
+ * The replica of one named Yjs document on this device. All `Y.Doc`s of that name attach to it and stay in sync. It
+ * persists updates, broadcasts them, and serves anti-entropy. It outlives the last `Y.Doc` briefly, so that members can
+ * still fetch the last updates.
+ */
+import { unref } from '#platform';
+import type * as Y from 'yjs';
+import { HearsayError } from '../../base/errors.ts';
+import type { DocumentGroup } from '../../groups/api/group-internals.ts';
+import type { Companion } from '../../groups/api/group-handle-interfaces.ts';
+import type { Shared } from '../../groups/group-types.ts';
+import { shortHash } from '../../groups/keys/group-crypto.ts';
+import type { Replica } from '../../groups/sync/anti-entropy.ts';
+import type { EphemeralMessage } from '../../groups/messages/wire.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { importedYjs, yjsOf } from './find-yjs-library-copy.ts';
+import type { Yjs } from './find-yjs-library-copy.ts';
+import { DocumentOnDisk } from './document-on-disk.ts';
+import { MAX_KIND_CHARACTERS } from './ephemeral-message-kind.ts';
+import { mergeChanges } from './merge-updates.ts';
+import { nextPart } from './split-update.ts';
+import { draftKey } from './offline-draft.ts';
+import type { OfflineDraft } from './offline-draft.ts';
+import { ReadOnlyReplica } from './read-only-replica.ts';
+
+/** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
+const MAX_LIVE_BYTES = 32_768;
+/**
+ * The largest single value in a Yjs document that can sync. Members accept up to 4 MiB in one part of an anti-entropy
+ * delta, and a part holds other updates too.
+ */
+const MAX_VALUE_BYTES: number = 3.5 * 2 ** 20;
+/** How long `whenSynced` waits for the next part of an anti-entropy delta. `MAX_SYNC_MS` bounds the whole wait. */
+const SYNC_MS = 5_000;
+const MAX_SYNC_MS = 60_000;
+/**
+ * The minimum interval between two extra rounds of anti-entropy, which an update with missing dependencies triggers
+ * (our choice).
+ */
+const RESYNC_MS = 1_000;
+/** How long the replica still serves members after the last local `Y.Doc` has detached (our choice). */
+const LINGER_MS = 5_000;
+/**
+ * The property of a `Y.Doc` that lists the {@link DocumentReplica}s to which it was attached. A global symbol, so that
+ * a second copy of this module finds it.
+ */
+const SHARED_AS = Symbol.for('hearsay/yjs');
+
+type Summary = readonly [vector: Uint8Array, state: string];
+
+interface Attached {
+  /** The app's document, or the read-only replica's document that stands in for it. */
+  doc: Y.Doc;
+  /**
+   * The replica that the group shares in place of the app's document. Set once the app has attached or changed the
+   * document while its user is a reader.
+   */
+  copy?: ReadOnlyReplica;
+  /** Removes the listener that watches for a reader's edits. */
+  unguard?: () => void;
+  readonly yjs: Yjs;
+  /** The attached providers. The first is the transaction origin of remote updates. */
+  readonly origins: Set<unknown>;
+  /**
+   * Removes the listener for the document's updates. `undefined` until `#join` has merged the document with the stored
+   * state.
+   */
+  stop: (() => void) | undefined;
+}
+
+export class DocumentReplica implements Companion {
+  /** True once the document is saved and released from memory. */
+  hasEnded = false;
+  /** The known instances of Yjs. There are several if this module was loaded twice, such as by a hot reload. */
+  readonly copiesOfYjs: Set<Yjs> = new Set<Yjs>();
+  readonly #group: DocumentGroup;
+  readonly #name: string;
+  readonly #disk: DocumentOnDisk;
+  readonly #attached = new Map<Y.Doc, Attached>();
+  readonly #subscription: { unsubscribe(): void };
+  /**
+   * The attached `Y.Doc` from which snapshots, anti-entropy summaries and deltas are computed. All other attached
+   * documents are kept equal to it. If no `Y.Doc` is attached any more, this field still holds the one that detached
+   * last.
+   */
+  #primary: Attached | undefined;
+  #shared: Shared | undefined;
+  /** Local updates that have not been broadcast yet. */
+  #unsent: Uint8Array[] = [];
+  #summary: Summary | undefined;
+  /** Counts the updates applied to the document, which shows whether a received update has changed anything. */
+  #revision = 0;
+  /** Counts the parts of anti-entropy deltas received from members, which shows whether a sync is still progressing. */
+  #parts = 0;
+  #resyncedMs = -Infinity;
+  #isTooLarge = false;
+  #isForwarding = false;
+  #cancelEnd: () => void = () => undefined;
+  /**
+   * The hash of each `Y.Doc`'s content when it detached, by which `whenSaved` detects later edits, which are not saved.
+   */
+  readonly #left = new WeakMap<Y.Doc, string>();
+  readonly #replica: Replica = {
+    summary: () => this.#currentSummary,
+    lacks: (theirs) => this.#isOpen && Array.isArray(theirs) && theirs[1] !== this.#currentSummary[1],
+    missing: (theirs, maxBytes) => this.#missing(theirs, maxBytes),
+    merge: (bytes) => {
+      this.#parts += 1;
+      return this.#isOpen && this.#apply(bytes);
+    },
+  };
+
+  /** Returns the group's shared document of that name, and creates it if necessary. */
+  static in(group: DocumentGroup, name: string): DocumentReplica {
+    const document = (group.companions.get(name) as DocumentReplica | undefined) ?? new DocumentReplica(group, name);
+    group.companions.set(name, document);
+    document.copiesOfYjs.add(importedYjs);
+    return document;
+  }
+
+  /** Lists the shared documents that a `Y.Doc` is or was attached to. */
+  static of(doc: Y.Doc): readonly DocumentReplica[] {
+    return [...((doc as { [SHARED_AS]?: Set<DocumentReplica> })[SHARED_AS] ?? [])];
+  }
+
+  private constructor(group: DocumentGroup, name: string) {
+    this.#group = group;
+    this.#name = name;
+    this.#disk = new DocumentOnDisk(group, name, {
+      snapshot: () => this.#primary!.yjs.encodeStateAsUpdate(this.#primary!.doc),
+      merged: (changes) => mergeChanges(this.#primary!.yjs, changes),
+      found: (changes) => this.#found(changes),
+    });
+    this.#subscription = group.ephemeral$.subscribe((ephemeral) => this.#onEphemeral(ephemeral));
+  }
+
+  /**
+   * Syncs a `Y.Doc` from the next microtask on, so that an observer added right after `attach` sees every update.
+   * @param origin the transaction origin for remote updates
+   * @returns resolves when the document has the stored updates, and those of the members who are online
+   * @throws HearsayError if an unknown instance of Yjs created the document
+   */
+  attach(doc: Y.Doc, origin: unknown): Promise<void> {
+    const attached = this.#attached.get(doc) ?? {
+      doc,
+      yjs: yjsOf(doc, this.copiesOfYjs),
+      origins: new Set(),
+      stop: undefined,
+    };
+    attached.origins.add(origin);
+    if (!this.#attached.has(doc)) this.#guard(attached);
+    this.#attached.set(doc, attached);
+    const others = DocumentReplica.of(doc).filter((other) => !other.hasEnded);
+    (doc as { [SHARED_AS]?: Set<DocumentReplica> })[SHARED_AS] = new Set([...others, this]);
+    this.#cancelEnd();
+    return Promise.resolve().then(async () => {
+      if (attached.origins.has(origin)) {
+        this.#join(attached);
+        if (!doc.isLoaded) doc.emit('load', [doc]);
+      }
+      await this.#group.whenShared();
+      await this.#caughtUp();
+      if (attached.origins.has(origin)) doc.emit('sync', [true, doc]);
+    });
+  }
+
+  /**
+   * Detaches a provider from its `Y.Doc`. Once the `Y.Doc` has no provider left, its edits so far are kept, but later
+   * ones are neither saved nor shared.
+   */
+  detach(doc: Y.Doc, origin: unknown): void {
+    const attached = this.#attached.get(doc);
+    if (attached?.origins.delete(origin) !== true || attached.origins.size > 0) return;
+    if (attached.stop === undefined) this.#takeFrom(attached);
+    attached.stop?.();
+    attached.unguard?.();
+    this.#attached.delete(doc);
+    this.#left.set(doc, summaryOf(attached)[1]);
+    if (this.#primary === attached) this.#primary = this.#others(attached)[0] ?? this.#frozen(attached);
+    if (this.#attached.size === 0) void this.#endSoon();
+  }
+
+  /**
+   * Resolves when all updates so far are on disk. Rejects if they cannot be saved.
+   * @param doc if given, the promise also rejects if this document has edits that were withheld because the user is a
+   *   reader, or that were made after it detached
+   */
+  async whenSaved(doc?: Y.Doc): Promise<void> {
+    // `attach` merges a new document only in the next microtask, so wait for that before asking what is saved.
+    await Promise.resolve();
+    await this.#disk.whenSaved();
+    if (doc === undefined) return;
+    const attached = this.#attached.get(doc);
+    if (attached?.copy?.isBehind === true && summaryOf({ ...attached, doc })[1] !== summaryOf(attached)[1])
+      throw this.#group.refusal('reader');
+    if (attached !== undefined) return;
+    const draft = this.#group.companions.get(draftKey(doc, this.#name)) as OfflineDraft | undefined;
+    if (draft?.isBehind === false) return draft.whenSaved();
+    if (summaryOf({ doc, yjs: yjsOf(doc, this.copiesOfYjs) })[1] === this.#left.get(doc)) return;
+    if (draft !== undefined) throw this.#group.refusal('reader');
+    throw new HearsayError('HEARSAY_CLOSED', {
+      field: 'doc',
+      message: 'The document changed after its group or its provider was closed. Open it again, and repeat the change.',
+    });
+  }
+
+  async finish(): Promise<void> {
+    try {
+      for (const attached of this.#attached.values()) this.#join(attached);
+      await this.#disk.whenSaved();
+    } catch {
+      // A failed save is ignored here, because the group has already emitted `not-saved` for it.
+    }
+  }
+
+  restored(): void {
+    if (this.#primary !== undefined) this.#disk.restored();
+  }
+
+  /** Waits for anti-entropy to finish, and keeps waiting while parts of a large document arrive. */
+  async #caughtUp(): Promise<void> {
+    const endMs = performance.now() + MAX_SYNC_MS;
+    let parts: number;
+    do {
+      parts = this.#parts;
+      await this.#group.caughtUp(SYNC_MS);
+    } while (parts !== this.#parts && this.#isOpen && performance.now() < endMs);
+  }
+
+  /** Merges a newly attached document with the stored state and the other attached documents. */
+  #join(attached: Attached): void {
+    if (attached.stop !== undefined) return;
+    const { doc, yjs } = attached;
+    const isEmpty = doc.store.clients.size === 0;
+    const before = this.#primary;
+    const wasOpen = this.#isOpen;
+    if (before === undefined) {
+      applyAll(attached, this.#disk.read());
+      this.#primary = attached;
+      this.#shared = this.#group.share(this.#name, this.#replica);
+      if (!isEmpty) this.#disk.save();
+    } else if (before.doc === doc) this.#primary = attached;
+    else {
+      const [vector, state] = this.#currentSummary;
+      applyAll(attached, [before.yjs.encodeStateAsUpdate(before.doc, yjs.encodeStateVector(doc))]);
+      if (!this.#isOpen) this.#primary = attached;
+      if (!isEmpty && summaryOf(attached)[1] !== state)
+        this.#changed(attached, yjs.encodeStateAsUpdate(doc, vector), true);
+    }
+    // Neighbours' summaries were ignored while the document was closed, so restart anti-entropy.
+    if (before !== undefined && !wasOpen) this.#group.share(this.#name, this.#replica);
+    this.#listen(attached);
+  }
+
+  #listen(attached: Attached): void {
+    const { doc } = attached;
+    const changed = (update: Uint8Array, origin: unknown): void => {
+      const isOurs = !attached.origins.has(origin);
+      if (isOurs || !this.#isForwarding) this.#changed(attached, update, isOurs);
+    };
+    doc.on('update', changed);
+    attached.stop = () => doc.off('update', changed);
+  }
+
+  /** Swaps in a read-only replica for the app's document before a reader's first edit applies. */
+  #guard(attached: Attached): void {
+    const [group, { doc, yjs, origins }] = [this.#group, attached];
+    const replace = (): void => {
+      const hasJoined = attached.stop !== undefined;
+      attached.stop?.();
+      attached.unguard?.();
+      const copy = new ReadOnlyReplica(doc, hasJoined, { yjs, origins, group, name: this.#name });
+      Object.assign(attached, { doc: copy.doc, copy, unguard: () => copy.stop() });
+      if (hasJoined) this.#listen(attached);
+    };
+    if (group.isReader) return replace();
+    const look = ({ origin }: Y.Transaction): void => void (!origins.has(origin) && group.isReader && replace());
+    doc.on('beforeTransaction', look);
+    attached.unguard = () => doc.off('beforeTransaction', look);
+  }
+
+  /**
+   * Merges and saves the edits of a `Y.Doc` that detaches right after attaching, before its first merge with the stored
+   * state. They would be lost otherwise.
+   */
+  #takeFrom(attached: Attached): void {
+    if (attached.doc.store.clients.size === 0) return;
+    const copy = copyOf(attached);
+    try {
+      this.#join(copy);
+    } catch {
+      // The merge fails if the group is closed, and then the edits cannot be saved.
+    }
+    copy.stop?.();
+  }
+
+  /** Whether a local `Y.Doc` is attached. While none is, remote updates are not merged. */
+  get #isOpen(): boolean {
+    return this.#primary !== undefined && [...this.#attached.values()].includes(this.#primary);
+  }
+
+  /**
+   * Keeps the content of the last detached `Y.Doc` for serving members. The app may go on editing that document, so its
+   * content is copied before its next transaction.
+   */
+  #frozen(attached: Attached): Attached {
+    attached.doc.once('beforeTransaction', () => {
+      if (this.#primary === attached && !this.#isOpen) this.#primary = copyOf(attached);
+    });
+    return attached;
+  }
+
+  #others(attached: Attached): readonly Attached[] {
+    return [...this.#attached.values()].filter((other) => other !== attached && other.stop !== undefined);
+  }
+
+  #changed(attached: Attached, update: Uint8Array, isOurs: boolean): void {
+    this.#summary = undefined;
+    this.#revision += 1;
+    const wasForwarding = this.#isForwarding;
+    this.#isForwarding = true;
+    for (const other of this.#others(attached)) {
+      try {
+        applyAll(other, [update]);
+      } catch {
+        // One of the app's observers threw. The update was applied nevertheless.
+      }
+    }
+    this.#isForwarding = wasForwarding;
+    this.#disk.save(update);
+    if (isOurs && this.#unsent.push(update) === 1) void this.#broadcast();
+  }
+
+  /**
+   * Broadcasts the unsent local updates as one ephemeral message, once the attempt to save them has ended. If they are
+   * too large, anti-entropy delivers them instead.
+   */
+  async #broadcast(): Promise<void> {
+    await this.#disk.whenSaved().catch(() => undefined);
+    const unsent = this.#unsent.splice(0);
+    if (this.#name.length > MAX_KIND_CHARACTERS || unsent.length > MAX_LIVE_BYTES) return this.#shared?.changed();
+    const data = mergeChanges(this.#primary!.yjs, unsent);
+    const isLive =
+      data.length < MAX_LIVE_BYTES &&
+      (await this.#group
+        .command((core) => core.sendEphemeral(this.#name, data))
+        .then(
+          () => true,
+          () => false,
+        ));
+    if (!isLive) this.#shared?.changed();
+  }
+
+  #onEphemeral({ kind, data }: EphemeralMessage): void {
+    if (kind !== this.#name || !isBytes(data) || !this.#isOpen) return;
+    try {
+      this.#apply(data);
+    } catch {
+      // A malformed update from a member is ignored.
+    }
+  }
+
+  /**
+   * Applies a member's Yjs update to the document.
+   * @returns whether the update changed the document
+   * @throws Error if the update is malformed
+   */
+  #apply(update: Uint8Array): boolean {
+    const { store } = this.#primary!.doc;
+    const before = this.#revision;
+    const { pendingStructs, pendingDs } = store;
+    applyAll(this.#primary!, [update]);
+    // Yjs would buffer updates with missing dependencies, perhaps for ever. Drop them: the next delta brings them
+    // together with their dependencies.
+    if (pendingStructs === null && store.pendingStructs !== null) {
+      store.pendingStructs = null;
+      this.#requestResync();
+    }
+    if (pendingDs === null) store.pendingDs = null;
+    return this.#revision !== before;
+  }
+
+  /**
+   * Starts anti-entropy with all neighbours, by sharing the replica with the group again. At most once per `RESYNC_MS`.
+   */
+  #requestResync(): void {
+    if (performance.now() < this.#resyncedMs + RESYNC_MS) return;
+    this.#resyncedMs = performance.now();
+    this.#group.share(this.#name, this.#replica);
+  }
+
+  /** Merges into the document the Yjs updates that were found when its update log was reread from disk. */
+  #found(changes: readonly Uint8Array[]): void {
+    this.#summary = undefined;
+    if (!this.#isOpen) this.#primary = copyOf(this.#primary!, changes);
+    else applyAll(this.#primary!, changes);
+  }
+
+  /** Returns the next part of the anti-entropy delta for a peer whose summary of the document is `theirs`. */
+  #missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
+    const [vector, state] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
+    if (state === this.#currentSummary[1]) return undefined;
+    // If no `Y.Doc` is attached, postpone the release of this replica, so that the peer can fetch the remaining parts.
+    if (!this.#isOpen) void this.#endSoon();
+    const { doc, yjs } = this.#primary!;
+    const part = nextPart(yjs, doc, isBytes(vector) ? vector : undefined, {
+      maxBytes,
+      maxValueBytes: MAX_VALUE_BYTES,
+    });
+    if (part.isTooLarge && !this.#isTooLarge)
+      this.#group.warn({
+        name: 'too-large',
+        reason: `${this.#name} has a value of more than 3.5 MiB, so members who lack it do not get it`,
+      });
+    this.#isTooLarge = part.isTooLarge;
+    return part.update;
+  }
+
+  get #currentSummary(): Summary {
+    return (this.#summary ??= summaryOf(this.#primary!));
+  }
+
+  /** Releases the document once it is saved and `LINGER_MS` has passed. If it cannot be saved, it stays in memory. */
+  async #endSoon(): Promise<void> {
+    try {
+      await this.#disk.whenSaved();
+    } catch {
+      return;
+    }
+    this.#cancelEnd();
+    if (this.#attached.size > 0) return;
+    const timer = setTimeout(() => this.#end(), LINGER_MS);
+    unref(timer);
+    this.#cancelEnd = () => clearTimeout(timer);
+  }
+
+  #end(): void {
+    this.hasEnded = true;
+    this.#subscription.unsubscribe();
+    this.#shared?.();
+    this.#group.companions.delete(this.#name);
+  }
+}
+
+/**
+ * The summary of a document for anti-entropy: its Yjs state vector, which covers only insertions, and a hash that also
+ * covers deletions.
+ */
+function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {
+  return [yjs.encodeStateVector(doc), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];
+}
+
+function applyAll({ doc, yjs, origins }: Attached, updates: readonly Uint8Array[]): void {
+  const [origin] = origins;
+  yjs.transact(doc, () => updates.forEach((update) => yjs.applyUpdate(doc, update, origin)), origin);
+}
+
+function copyOf({ doc, yjs }: Attached, more: readonly Uint8Array[] = []): Attached {
+  const copy = { doc: new yjs.Doc({ gc: doc.gc }), yjs, origins: new Set([copyOf]), stop: undefined };
+  applyAll(copy, [yjs.encodeStateAsUpdate(doc), ...more]);
+  return copy;
+}

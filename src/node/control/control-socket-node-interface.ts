@@ -1,0 +1,60 @@
+/** The interface through which the control socket uses its node. */
+import type { App } from '../app-handle.ts';
+import type { SavedGroup } from '../../groups/invites/group-registry-agent.ts';
+import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
+import type { PalLinkStatus } from '../../network/peers/connections/pal-status.ts';
+import type { HearsayNode } from '../hearsay-node.ts';
+import type { RemotePort } from './remote-agent-config-client.ts';
+
+/** The name of the agent that knows the address of the node's web page. */
+export const PAGE = 'page';
+/**
+ * The name of the agent that holds the settings of the command `hearsay up` that `hearsay config set` can change while
+ * it runs: `period`, `update` and `connect`, named after its flags.
+ */
+export const UP = 'hearsay/up';
+
+/** The address of a node's web page. */
+export interface PageAddress {
+  /** The page's URL, including the secret that grants access to the page. */
+  readonly url: string;
+  /**
+   * A fresh single-use URL of the web page, for the command line that launches a browser. Other users of the computer
+   * can see command lines, so it omits the secret that grants lasting access to the page. It works until it is used or
+   * a newer one is made.
+   */
+  readonly urlOnce: string;
+}
+
+export interface PalOutlook extends PalLinkStatus {
+  /** The pal's name in one of the user's groups. */
+  readonly name?: string;
+}
+
+export interface ControlPort {
+  readonly dir: string;
+  readonly node: HearsayNode;
+  /** All apps, topics and groups that gossip, by name. */
+  readonly apps: () => ReadonlyMap<string, App>;
+  /** The apps whose config can be changed, which excludes groups. */
+  readonly adjustable: () => ReadonlyMap<string, App>;
+  /** The node's groups, open or not, by the user's names for them. */
+  readonly groups: () => ReadonlyMap<string, SavedGroup>;
+  /** The address of the node's web page, if it serves one. */
+  readonly page: () => PageAddress | undefined;
+  /**
+   * For each pal, the state of its link, and the node's next attempt to connect or to replace a relayed link by a
+   * direct one.
+   */
+  readonly outlook: () => readonly PalOutlook[];
+  /** How much this node stores as a keeper for friends' groups; `undefined` if it is no keeper. */
+  readonly kept: () => KeeperUsage | undefined;
+  /** Access to the config of agents on other nodes. */
+  readonly remote: RemotePort;
+  /** Resolves once the node has started. Requests wait for it. */
+  readonly started: Promise<void>;
+}
+
+export interface ControlServer {
+  close(): Promise<void>;
+}

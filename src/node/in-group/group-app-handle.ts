@@ -1,0 +1,70 @@
+/**
+ * The public facade of an app in a group. It has the same properties and methods as any app under `withGossip`. But its
+ * pokes first wait until this device is admitted to the group, and resolve only once the group has the messages that
+ * they published.
+ */
+import type { Observable } from 'rxjs';
+import type { AgentEvent, WrappedObject } from '../../base/agent.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
+import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
+import type { App, RunningApp } from '../app-handle.ts';
+import { callsOf } from '../object-calls.ts';
+import { copyPlain } from '../deep-copy.ts';
+import type { InGroup } from '../run-options.ts';
+import { noConfig } from './app-log-view.ts';
+import { Poke } from './in-group-app-host.ts';
+import type { InGroupAppHost } from './in-group-app-host.ts';
+
+interface Parts {
+  readonly name: string;
+  readonly running: RunningApp;
+  readonly wrapped: WrappedObject | undefined;
+  readonly group: GroupHandle;
+  readonly host: InGroupAppHost;
+  readonly status: InGroup;
+  readonly events$: Observable<AgentEvent>;
+}
+
+export function facadeInGroup({ name, running, wrapped, group, host, status, events$ }: Parts): App & InGroup {
+  /** Pending while this device joins the group. All pokes await the same promise, which preserves their order. */
+  let admission: Promise<void> | undefined;
+  const poke = async (mark: string, data?: unknown): Promise<void> => {
+    const command = new Poke(copyPlain(data));
+    if (group.isJoining && !group.isClosed) admission ??= group.admitted().finally(() => (admission = undefined));
+    if (admission !== undefined) await admission;
+    await running.poke(mark, command);
+    await (command.stored ?? host.flush());
+  };
+  const publish = (mark: string, data: unknown, hops?: number): Promise<void> =>
+    poke(GOSSIP_PUBLISH_MARK, { type: 'fact', paths: [SOURCE_PATH], mark, data, ...(hops !== undefined && { hops }) });
+  let closing: Promise<void> | undefined;
+  const close = (): Promise<void> => {
+    running.refusePokes();
+    return (closing ??= host
+      .flush()
+      .then(() => host.flush())
+      .then(() => running.close()));
+  };
+  const { changed$, published$, received$, relayed$, config$, trace$ } = running;
+  const isInside = (): boolean => host.run?.isInside === true;
+  const facade = {
+    name,
+    events$,
+    ...{ changed$, published$, received$, relayed$, config$, trace$ },
+    ...(wrapped === undefined ? { publish } : { call: callsOf({ ...wrapped, isInside }, { poke }) }),
+    get isComplete() {
+      return status.isComplete;
+    },
+    get storage() {
+      return status.storage;
+    },
+    poke,
+    peek: (path: string) => running.peek(path),
+    watch: (path: string) => running.watch(path),
+    configure: () => Promise.reject(noConfig()),
+    explain: () => undefined,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+  return facade;
+}

@@ -1,0 +1,182 @@
+/** Hosts a wrapped app in a group: turns the group's notifications into events of the app's agent. I/O adapter. */
+import type { Agent, Bowl, Effects } from '../../base/agent.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
+import type { GroupUpdate } from '../../groups/core/group-update-types.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { ruleOf } from '../../marks/define-marks.ts';
+import { audiences } from '../../wrapper/run-in-group-hook.ts';
+import type { Wrapped } from '../../wrapper/run-in-group-hook.ts';
+import { claim } from '../../wrapper/object/object-ownership.ts';
+import { GroupAgentRunner } from './agent-runner.ts';
+import { AppLogView, notInGroups, TASK_WIRE } from './app-log-view.ts';
+import type { GroupRun, Receipt, Task } from './app-log-view.ts';
+import { LoggedObjectRunner } from './logged-object-runner.ts';
+import { unloggedRun } from './object-without-replay.ts';
+
+/**
+ * The most tasks, such as deliveries of group messages, in the agent's event queue at once, so that pokes are not
+ * starved (our choice: as many events as one turn handles).
+ */
+const MAX_QUEUED_TASKS = 256;
+
+/**
+ * Wraps the data of a poke while it is in the agent's queue. The handler attaches a promise to it, which resolves once
+ * the message that it published is on disk.
+ */
+export class Poke implements Receipt {
+  readonly data: unknown;
+  stored?: Promise<void>;
+
+  constructor(data: unknown) {
+    this.data = data;
+  }
+}
+
+export class InGroupAppHost {
+  readonly #host: Pick<Host, 'after' | 'deliver'>;
+  readonly #channel: AppLogView;
+  run: GroupRun | undefined;
+  /**
+   * The tasks that wait to run as events of the agent: at most one for each entry of the group's log, and one for each
+   * message in the outbox.
+   */
+  readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
+  #isPumping = false;
+  /** The person of each authoring device at the last check, to detect when one changes. */
+  #people = new Map<PeerId, PeerId>();
+
+  /**
+   * Creates the host of one app in one group.
+   * @param agent the name under which the agent of `app` runs
+   */
+  constructor(host: Pick<Host, 'after' | 'deliver'>, group: GroupHandle, our: PeerId, app: string, agent: string) {
+    this.#host = host;
+    this.#channel = new AppLogView(app, agent, group, our, (tasks) => this.#queue(tasks));
+  }
+
+  /**
+   * Adapts an agent from `withGossip` so that the agent host can run it in the group. The resulting agent floods no
+   * rumors, and peers can neither poke nor watch it.
+   */
+  around(agent: Agent): Agent {
+    const channel = this.#channel;
+    const group = { me: () => channel.me };
+    // Mutate the bowl: the host makes one for each event, and a copy would take as long as a small handler.
+    const there = (bowl: Bowl): Bowl => Object.assign(bowl, { agent: channel.app, group });
+    const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
+      audiences.set(bowl.run, (wrapped) => this.#begin(wrapped, there(bowl)));
+      return agent[arm]?.(there(bowl));
+    };
+    return {
+      onInit: (bowl) => start('onInit', bowl),
+      onLoad: (bowl) => start('onLoad', bowl),
+      onPoke: ({ mark, data }, bowl) => {
+        channel.receipt = data instanceof Poke ? data : {};
+        return agent.onPoke?.({ mark, data: data instanceof Poke ? data.data : data }, there(bowl));
+      },
+      onWatch: (path, bowl) => agent.onWatch?.(path, there(bowl)),
+      onLeave: (path, bowl) => agent.onLeave?.(path, there(bowl)),
+      onAgent: (wire, sign, bowl) =>
+        wire === TASK_WIRE && sign.type === 'fact' && typeof sign.data === 'function'
+          ? (sign.data as Task)(there(bowl))
+          : agent.onAgent?.(wire, sign, there(bowl)),
+      onWake: (wire, bowl) => agent.onWake?.(wire, there(bowl)),
+      // Answer no peek between a failed commit and the agent's restart: the app has no state in that time.
+      onPeek: (path, bowl) => (audiences.has(bowl.run) ? agent.onPeek?.(path, there(bowl)) : undefined),
+      onFail: (error, bowl) => agent.onFail?.(error, there(bowl)),
+      onStop: (over) => {
+        this.run?.stop();
+        this.run = undefined;
+        for (const { done } of this.#tasks.splice(0)) done?.();
+        agent.onStop?.(over);
+      },
+    };
+  }
+
+  onUpdate(news: GroupUpdate): void {
+    const { run } = this;
+    if (run === undefined) return;
+    if (news.type === 'apps' && news.revoked.length === 0) {
+      for (const { author } of news.added)
+        if (!this.#people.has(author)) this.#people.set(author, this.#channel.personOf(author));
+      void this.#queue(run.added(news.added));
+    } else if (this.#hasOtherPeople() || news.type !== 'people')
+      void this.#queue(run.reset(news.type === 'apps' ? news.revoked : []));
+    else void run.flush();
+  }
+
+  /** Resolves once the agent has handled all messages that the group has now. */
+  async caughtUp(): Promise<void> {
+    // Wait for the agent's queue twice, because its first event after a start only queues the deliveries of the stored
+    // messages.
+    await this.#queue([() => undefined]);
+    await this.#queue([() => undefined]);
+  }
+
+  /** Resolves once the queued events are committed, and the group has the messages that they published. */
+  async flush(): Promise<void> {
+    await this.#after();
+    await this.run?.flush();
+  }
+
+  #begin({ inner, code, target }: Wrapped, bowl: Bowl): GroupRun {
+    const channel = this.#channel;
+    if (code.given.pass !== false) throw notInGroups('pass', 'every message there proves its author');
+    if (target !== undefined) claim(target.object, bowl);
+    const run =
+      target === undefined
+        ? new GroupAgentRunner(inner, code, (mark) => ruleOf(code.marks, mark), channel, bowl)
+        : target.replay
+          ? new LoggedObjectRunner(target, channel, bowl)
+          : unloggedRun(target, code, channel, bowl);
+    this.run = run;
+    this.#hasOtherPeople();
+    // An agent catches up with the group's log in a separate, queued event. A logged object needs no such event,
+    // because it replays that log in its first event.
+    if (run instanceof GroupAgentRunner) void this.#queue(run.reset());
+    return run;
+  }
+
+  /**
+   * Whether an authoring device, or this device, has been linked to a different person since the last call of this
+   * method.
+   */
+  #hasOtherPeople(): boolean {
+    const [channel, before] = [this.#channel, this.#people];
+    this.#people = new Map([channel.our, ...channel.log.lines.keys()].map((one) => [one, channel.personOf(one)]));
+    return [...this.#people].some(([device, person]) => (before.get(device) ?? person) !== person);
+  }
+
+  /**
+   * Queues functions (tasks) to run as events of the agent. Resolves once those events are committed, or the app has
+   * stopped or restarted. Tasks that are queued later do not delay the promise.
+   */
+  #queue(tasks: readonly Task[]): Promise<void> {
+    const { run } = this;
+    if (run === undefined || tasks.length === 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      for (const task of tasks) this.#tasks.push({ run, task });
+      this.#tasks.at(-1)!.done = resolve;
+      if (!this.#isPumping) void this.#pump();
+    });
+  }
+
+  async #pump(): Promise<void> {
+    this.#isPumping = true;
+    while (this.#tasks.length > 0) {
+      for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
+        // The agent's event queue survives a restart of the agent, so a task does nothing if the agent has restarted
+        // since it was queued.
+        const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
+        this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
+      }
+      await this.#after();
+    }
+    this.#isPumping = false;
+  }
+
+  #after(): Promise<void> {
+    return new Promise((resolve) => this.#host.after(this.#channel.agent, resolve));
+  }
+}

@@ -1,0 +1,80 @@
+/** The durable record of the group messages that an agent has handled or published, for exactly-once processing. */
+import { forget, save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { LoggedMessage } from './app-log-view.ts';
+import { adding, has, numbersIn, without } from './interval-sets.ts';
+import type { Ranges } from './interval-sets.ts';
+
+/**
+ * The key prefix of the saved values. An author's person id and a session (one start of the author's app) follow. The
+ * value holds the sequence numbers of that session's handled messages, as ranges.
+ */
+const HANDLED = '/~/group/handled/';
+/**
+ * Replaces the person id of this device's user in the keys of saved values, because that id changes when a group that
+ * the user had alone is merged into a friend's.
+ */
+const ME = 'me';
+
+export type MessageName = Pick<LoggedMessage, 'by' | 'session' | 'number'>;
+
+export class ProcessedMessageIds {
+  readonly #saved: Bowl['saved'];
+  readonly #me: () => PeerId;
+
+  /**
+   * Opens the record of handled messages in an agent's saved values.
+   * @param saved a live view of those values, valid until the agent stops
+   */
+  constructor(saved: Bowl['saved'], me: () => PeerId) {
+    this.#saved = saved;
+    this.#me = me;
+  }
+
+  has(name: MessageName): boolean {
+    return has(this.#at(this.#keyOf(name)), name.number);
+  }
+
+  /**
+   * Returns the effect that records messages as handled.
+   * @param names one or more messages, all of one person and session
+   */
+  add(names: readonly MessageName[]): Effect {
+    const key = this.#keyOf(names[0]!);
+    return save(
+      key,
+      names.reduce((ranges, { number }) => adding(ranges, number), this.#at(key)),
+    );
+  }
+
+  delete(name: MessageName): Effect {
+    const key = this.#keyOf(name);
+    const rest = without(this.#at(key) ?? [], name.number);
+    return rest.length === 0 ? forget(key) : save(key, rest);
+  }
+
+  /** Lists the handled messages that are not in `names`. */
+  besides(names: readonly MessageName[]): readonly MessageName[] {
+    const present = new Set(names.map((name) => `${this.#keyOf(name)}/${name.number}`));
+    return [...this.#saved.keys()].flatMap((key) => {
+      if (!key.startsWith(HANDLED)) return [];
+      const [person, session] = key.slice(HANDLED.length).split('/') as [string, string];
+      const by = person === ME ? this.#me() : (person as PeerId);
+      const gone = numbersIn(this.#at(key)!).filter((number) => !present.has(`${key}/${number}`));
+      return gone.map((number) => ({ by, session, number }));
+    });
+  }
+
+  #at(key: string): Ranges | undefined {
+    return this.#saved.get(key) as Ranges | undefined;
+  }
+
+  #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
+    const key = `${HANDLED}${by}/${session}`;
+    // The user's own messages are normally recorded under `me` instead of the person id. But a record under the person
+    // id stays in use if it exists: this device may have handled another device's messages before the two were linked
+    // as one person.
+    return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
+  }
+}

@@ -1,0 +1,40 @@
+/** Waits until the connected subscribers have acknowledged an agent's current rumors, so that the agent can stop. */
+import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
+import type { Peer } from '../../exchange/peer-cursor-and-windows.ts';
+import type { PeerId } from '../../../base/ids.ts';
+
+export class ShutdownAckBarrier {
+  readonly #exchange: Exchange<RelayTerms>;
+  readonly #last: number;
+  readonly #nudge: (peer: PeerId) => void;
+  /** How many records each subscriber had been sent when it was last asked to acknowledge at once. */
+  readonly #nudged = new Map<Peer, number>();
+  readonly done: () => void;
+
+  /** @param nudge makes the peer acknowledge at once. A delayed Ack takes up to a second */
+  constructor(exchange: Exchange<RelayTerms>, nudge: (peer: PeerId) => void, done: () => void) {
+    this.#exchange = exchange;
+    this.#last = exchange.last;
+    this.#nudge = nudge;
+    this.done = done;
+  }
+
+  /** The count of unacknowledged rumors for each subscriber. */
+  get left(): ReadonlyMap<PeerId, number> {
+    return new Map([...this.#exchange.unacknowledged(this.#last)].map(([{ id }, count]) => [id as PeerId, count]));
+  }
+
+  /**
+   * Asks the subscribers with unacknowledged rumors to acknowledge at once. Call this after each turn.
+   * @returns whether all rumors are acknowledged
+   */
+  advance(): boolean {
+    const waiting = [...this.#exchange.unacknowledged(this.#last).keys()];
+    for (const peer of waiting) {
+      if (this.#nudged.get(peer) === peer.sent) continue;
+      this.#nudged.set(peer, peer.sent);
+      this.#nudge(peer.id as PeerId);
+    }
+    return waiting.length === 0;
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Group commit for one agent: batches the events of a turn into one write, and holds back their messages until it is on
+ * disk. Events complete in order.
+ */
+import type { CountReport } from '../../../base/agent.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import type { Remembered, ValueChange, Store, TimerChange } from '../../../store/store.ts';
+import type { AgentInput, EndedEvent } from '../agent/event.ts';
+
+/** The events of one turn, and what they change. */
+interface Batch {
+  /**
+   * The events to complete once the batch is on disk: those with a callback or outgoing effects. The batch's first
+   * event from each run of the agent is always included, so that a failed write is noticed and restarts the agent.
+   */
+  readonly events: EndedEvent[];
+  /** The number of all events in the batch. `events` lists only those that need work after the commit. */
+  count: number;
+  readonly counted: Record<CountReport['what'], number>;
+  readonly saves: ValueChange[];
+  readonly timers: TimerChange[];
+  readonly remember: Remembered[];
+  bytes: number;
+}
+
+const COUNTS = ['published', 'received', 'relayed'] as const;
+
+export class TurnCommitBatcher {
+  readonly #agent: string;
+  readonly #store: Store;
+  readonly #limits: NodeLimits;
+  readonly #keepsRumors: boolean;
+  readonly #ended: (event: EndedEvent, error: Error | undefined) => void;
+  readonly #report: (report: CountReport) => void;
+  /** The batch that collects events until the next {@link write}. */
+  #open: Batch | undefined;
+  /** The batches that were appended to the journal and are not on disk yet, in order. */
+  readonly #written: Batch[] = [];
+  #bytes = 0;
+  /** The number of events that wait for the disk. */
+  #events = 0;
+
+  /**
+   * @param keepsRumors whether rumor ids are added to the seen-set on disk
+   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. An event
+   *   without a callback or outgoing effects is skipped, unless it is the first in its batch or the first since the
+   *   agent restarted
+   */
+  constructor(
+    agent: string,
+    store: Store,
+    limits: NodeLimits,
+    keepsRumors: boolean,
+    ended: (event: EndedEvent, error: Error | undefined) => void,
+    report: (report: CountReport) => void,
+  ) {
+    this.#agent = agent;
+    this.#store = store;
+    this.#limits = limits;
+    this.#keepsRumors = keepsRumors;
+    this.#ended = ended;
+    this.#report = report;
+  }
+
+  /** Backpressure: whether the uncommitted events have reached the bounds of the event queue. */
+  get isFull(): boolean {
+    return this.#events >= this.#limits.maxQueuedEvents || this.#bytes >= this.#limits.maxQueuedBytes;
+  }
+
+  get isWriting(): boolean {
+    return this.#events > 0;
+  }
+
+  /** Adds an event to the next {@link write}. An event without changes only waits for the events before it. */
+  commit(ended: EndedEvent): void {
+    const isChange = this.#isChange(ended);
+    let batch = this.#open ?? (isChange ? undefined : this.#written.at(-1));
+    const { event, result, run } = ended;
+    if (batch === undefined && !isChange) {
+      for (const report of result.counted) this.#report(report);
+      return this.#ended(ended, undefined);
+    }
+    batch ??= this.#open = newBatch();
+    const isQuiet = event.answer === undefined && result.later.length + result.publish.length === 0;
+    if (!isQuiet || batch.events.at(-1)?.run !== run) batch.events.push(ended);
+    for (const { what, count } of result.counted) batch.counted[what] += count;
+    batch.count += 1;
+    this.#events += 1;
+    if (isChange) this.#addChanges(batch, ended);
+  }
+
+  #addChanges(batch: Batch, { event, result }: EndedEvent): void {
+    for (const save of result.saves) {
+      batch.saves.push(save);
+      batch.bytes += save.value?.length ?? 0;
+      this.#bytes += save.value?.length ?? 0;
+    }
+    if (event.handler === 'onWake') batch.timers.push({ wire: event.wire, atMs: undefined });
+    for (const timer of result.timers) batch.timers.push(timer);
+    if (!this.#keepsRumors) return;
+    for (const rumor of result.remember) batch.remember.push(rumor);
+    if (event.handler === 'onRumor') batch.remember.push(heardOf(event));
+  }
+
+  #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: EndedEvent): boolean {
+    // `onInit` is committed even without changes, so that the next start calls `onLoad`. `onWake` always deletes its
+    // timer.
+    if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
+    return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
+  }
+
+  /** Appends the changes of the events collected since the last call to the journal, as one batch. */
+  write(): void {
+    if (this.#open === undefined) return;
+    const { saves, timers, remember } = this.#open;
+    this.#written.push(this.#open);
+    this.#open = undefined;
+    this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
+  }
+
+  /** Completes the oldest batch, since the journal completes writes in the order of the appends. */
+  readonly #done = (error?: Error): void => {
+    const { events, bytes, count: all, counted } = this.#written.shift()!;
+    this.#bytes -= bytes;
+    this.#events -= all;
+    if (error === undefined)
+      for (const what of COUNTS) if (counted[what] > 0) this.#report({ type: 'counted', what, count: counted[what] });
+    for (const each of events) this.#ended(each, error);
+  };
+}
+
+function newBatch(): Batch {
+  const counted = { published: 0, received: 0, relayed: 0 };
+  return { events: [], count: 0, counted, saves: [], timers: [], remember: [], bytes: 0 };
+}
+
+/** The seen-set entry for a delivered rumor. It is written even if the handler failed. */
+function heardOf({ rumor: { id, delayMs }, reach, from }: Extract<AgentInput, { handler: 'onRumor' }>): Remembered {
+  return { id, hops: reach, delivered: true, relayed: reach > 0 && delayMs < Infinity, from };
+}

@@ -1,0 +1,131 @@
+/** `showPage`: wires a node, the demo and the web page's server together. */
+import { isObservable } from 'rxjs';
+import { expectObject } from '../../../base/argument-checks.ts';
+import { expect } from '../../../base/errors.ts';
+import type { HearsayError } from '../../../base/errors.ts';
+import type { App } from '../../../node/app-handle.ts';
+import { PAGE } from '../../../node/control/control-socket-node-interface.ts';
+import type { PageAddress } from '../../../node/control/control-socket-node-interface.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import { gossiper } from '../../../node/topics/text-line-agent.ts';
+import { MessageArchive } from '../message-archive.ts';
+import { pageFiles } from './static-files.ts';
+import type { ShownApp } from '../app-observer.ts';
+import { friendPageOf } from './friend-page.ts';
+import { DisplayNames } from '../display-names.ts';
+import { NodeBackend } from '../node-backend.ts';
+import { KEY, pageAgent } from './access-key-agent.ts';
+import { serve } from './page-server.ts';
+import { DemoModeToggle } from '../demo-mode-toggle.ts';
+import { DEFAULT_CHAT } from '../default-gossip-app.ts';
+
+/** The page's default TCP port is fixed, so that an open page finds the node again after a restart. */
+const USUAL_PORT = 7780;
+const MAX_PORT = 65_535;
+
+/** Options of {@link showPage}. */
+export interface PageOptions {
+  /**
+   * The app whose messages the page shows. What you write on the page comes to the app as `app.poke('say', text)`.
+   * @defaultValue text gossip among friends, as in `hearsay up --web`
+   */
+  readonly app?: ShownApp;
+  /** The page's port on 127.0.0.1. @defaultValue 7780, or a free port if another program uses that */
+  readonly port?: number;
+  /** Starts the page in a demo with thirteen scripted friends, if you have no friend yet. @defaultValue false */
+  readonly practise?: boolean;
+}
+
+/** A web page that is being served to browsers on this machine. */
+export interface ShownPage extends AsyncDisposable {
+  /**
+   * The URL to open. It contains the access key: anybody who has it can read everything, write as you and add friends.
+   */
+  readonly url: string;
+  /** Returns the page's URL, and a new single-use URL without the access key. @internal */
+  newAddress(): PageAddress;
+  /** Stops serving the page. The node keeps running. */
+  close(): Promise<void>;
+}
+
+/**
+ * Shows a node in a page: its friends, how messages travel, and why somebody did not get one.
+ * @example
+ * const { url } = await showPage(node);
+ * console.log(`Open ${url}`);
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_PORT_IN_USE`, and `HEARSAY_ALREADY_RUNNING` if the node has a
+ *   page already
+ */
+export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
+  check(node, options);
+  const { port, practise = false } = options;
+  // If `options.app` is set, that app is already running, and its first messages may be in flight. So nothing may be
+  // awaited in that case before the page's backend (`NodeBackend`) subscribes to the app.
+  const own =
+    options.app === undefined
+      ? await node.run(
+          DEFAULT_CHAT.app,
+          gossiper(DEFAULT_CHAT.config, () => undefined),
+        )
+      : undefined;
+  const app = options.app ?? own!;
+  const names = new DisplayNames(node);
+  // The page for invited friends' browsers runs only the default chat, so it is not offered for another app.
+  const friendPage = async (): Promise<string | undefined> =>
+    app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
+  const source = new NodeBackend({ node, app, names, frame: { canPractise: true }, friendPage });
+  const shown = new DemoModeToggle(node, source, app.name, practise && node.pals.mutuals().length === 0);
+  let keyStore: App | undefined;
+  let archive: MessageArchive | undefined;
+  let newAddress: (() => PageAddress) | undefined;
+  const end = async (): Promise<void> => {
+    await Promise.all([shown.close(), names.close(), own?.close(), keyStore?.close(), archive?.close()]);
+  };
+  try {
+    await names.start(() => source.refreshSoon());
+    archive = await MessageArchive.open(node, app.name);
+    source.useArchive(archive);
+    const files = await pageFiles('page');
+    keyStore = await node.run(
+      PAGE,
+      pageAgent(() => newAddress?.()),
+    );
+    const key = keyStore.peek(KEY) as string;
+    await source.ready();
+    const served = await serve(port ?? USUAL_PORT, key, files, shown).catch((error: HearsayError) => {
+      if (port !== undefined || error.code !== 'HEARSAY_PORT_IN_USE') throw error;
+      return serve(0, key, files, shown);
+    });
+    const close = async (): Promise<void> => {
+      await served.close();
+      await end();
+    };
+    const origin = `http://127.0.0.1:${served.port}`;
+    // In the URL's fragment, the access key reaches no request, log or referrer.
+    const url = `${origin}/#${key}`;
+    newAddress = () => ({ url, urlOnce: origin + served.newTicket() });
+    return { url, newAddress, close, [Symbol.asyncDispose]: close };
+  } catch (error) {
+    await end();
+    throw error;
+  }
+}
+
+function check(node: HearsayNode, options: PageOptions): void {
+  expect(typeof node?.run === 'function', 'node', 'to be a node from `createNode`', typeof node);
+  expectObject('options', options);
+  const { app, port = 0, practise = false } = options;
+  expect(
+    app === undefined || isObservable(app?.received$),
+    'app',
+    'to be a running app under `withGossip`',
+    typeof app,
+  );
+  expect(
+    Number.isInteger(port) && port >= 0 && port <= MAX_PORT,
+    'port',
+    `to be an integer from 0 to ${MAX_PORT}`,
+    port,
+  );
+  expect(typeof practise === 'boolean', 'practise', 'to be a boolean', practise);
+}

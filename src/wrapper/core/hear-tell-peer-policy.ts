@@ -1,0 +1,88 @@
+/**
+ * The peers that one agent knows of (pals and overlay neighbours), and the evaluation of `hear` and `tell` on them.
+ * Sans-I/O.
+ */
+import type { Trust } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Whos } from '../config.ts';
+import type { NeighborChange, PalChange, PalsList } from './inputs-and-effects.ts';
+
+type ListName = PalsList | 'neighbors';
+
+/** The reason why `tell` excludes a peer. */
+export type Refusal = 'blocked' | 'not-a-pal' | 'not-mutual' | 'no-label';
+
+/**
+ * Holds the lists of targets, leeches and overlay neighbours, which never contain this node. `maxPals` bounds targets
+ * and leeches, and the overlay bounds neighbours.
+ */
+export class HearTellPeerPolicy {
+  readonly #our: PeerId;
+  readonly #trust: Trust | undefined;
+  readonly #lists: Readonly<Record<ListName, Set<PeerId>>> = {
+    targets: new Set(),
+    leeches: new Set(),
+    neighbors: new Set(),
+  };
+
+  constructor(our: PeerId, trust?: Trust) {
+    this.#our = our;
+    this.#trust = trust;
+  }
+
+  apply(change: PalChange, peer: PeerId): void {
+    this.#set(
+      change === 'meet' || change === 'part' ? 'targets' : 'leeches',
+      peer,
+      change === 'meet' || change === 'near',
+    );
+  }
+
+  applyNeighbor(change: NeighborChange, peer: PeerId): void {
+    this.#set('neighbors', peer, change === 'up');
+  }
+
+  /** Empties the list of targets, leeches or neighbours. @returns the peers that were on it */
+  clear(list: ListName): readonly PeerId[] {
+    const peers = [...this.#lists[list]];
+    this.#lists[list].clear();
+    return peers;
+  }
+
+  everybody(): readonly PeerId[] {
+    return [...new Set(Object.values(this.#lists).flatMap((list) => [...list]))];
+  }
+
+  /**
+   * Whether the `hear` policy `whos` makes this node subscribe to the peer. For `hear`, the value `anybody` covers only
+   * the peers that this node knows of: targets, leeches and overlay neighbours.
+   */
+  mayHear(whos: Whos, peer: PeerId): boolean {
+    const isKnown = whos !== 'anybody' || Object.values(this.#lists).some((list) => list.has(peer));
+    return isKnown && this.mayTell(whos, peer);
+  }
+
+  /** Whether the peer may subscribe to this node. Here `anybody` means every peer that asks. */
+  mayTell(whos: Whos, peer: PeerId): boolean {
+    return this.refusal(whos, peer) === undefined;
+  }
+
+  /** Why the policy excludes the peer; `undefined` if it does not. A block overrides any policy. */
+  refusal(whos: Whos, peer: PeerId): Refusal | undefined {
+    const { targets, leeches } = this.#lists;
+    if (this.#trust?.isBlocked(peer) === true) return 'blocked';
+    if (whos === 'anybody' || (whos === 'pals' && leeches.has(peer))) return undefined;
+    if (!targets.has(peer)) return 'not-a-pal';
+    if (typeof whos === 'object') return this.#trust?.hasLabel(peer, whos.label) === true ? undefined : 'no-label';
+    return whos === 'mutuals' && !leeches.has(peer) ? 'not-mutual' : undefined;
+  }
+
+  isPal(whos: 'targets' | 'mutuals', peer: PeerId): boolean {
+    return this.#lists.targets.has(peer) && (whos === 'targets' || this.#lists.leeches.has(peer));
+  }
+
+  #set(list: ListName, peer: PeerId, isOn: boolean): void {
+    if (isOn && peer !== this.#our) this.#lists[list].add(peer);
+    else this.#lists[list].delete(peer);
+  }
+}

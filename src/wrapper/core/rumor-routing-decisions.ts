@@ -1,0 +1,157 @@
+/**
+ * Decides whether to publish, forward or deliver a rumor, to pass it to a proxy, or to set it aside as unreadable
+ * (quarantine). The exchange tracks which peers have it. Rules: `test/rules.md#w6`, `#w10`, `#w12` and `#w18` to
+ * `#w21`. Sans-I/O.
+ */
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { MAX_HOPS } from '../config.ts';
+import type { GossipContext } from './gossip-context.ts';
+import { leaveMs } from './proxy-passing-delays.ts';
+import type { Input, Verdict } from './inputs-and-effects.ts';
+import type { ProxyPassing } from './proxy-passing.ts';
+import { Quarantine } from './quarantine.ts';
+import type { QuarantineEntry, QuarantineLimits } from './quarantine.ts';
+
+/** The reason for refusing to be a rumor's proxy (Urbit's word). */
+export const REJECTED = 'gossip-rejected';
+
+type In<Body, T extends Input<Body>['type']> = Extract<Input<Body>, { type: T }>;
+
+/**
+ * How to forward a received rumor. `delayMs` is the wait before it is forwarded. `leastReach` is a lower bound on its
+ * remaining hops: with 1, it is forwarded even if it arrived without hops left.
+ */
+export interface Relaying {
+  readonly delayMs: number;
+  readonly leastReach: number;
+}
+
+export const NEVER: Relaying = { delayMs: Infinity, leastReach: 0 };
+const AT_ONCE: Relaying = { delayMs: 0, leastReach: 0 };
+
+export class RumorRoutingDecisions<Body> {
+  readonly #context: GossipContext<Body>;
+  readonly #passing: ProxyPassing<Body>;
+  readonly #quarantine: Quarantine;
+
+  constructor(
+    context: GossipContext<Body>,
+    passing: ProxyPassing<Body>,
+    limits: QuarantineLimits,
+    quarantined: readonly QuarantineEntry[],
+  ) {
+    this.#context = context;
+    this.#passing = passing;
+    this.#quarantine = new Quarantine(limits, quarantined);
+  }
+
+  /**
+   * Decides when a received rumor is forwarded. With `pass` on, it is delayed like this node's own rumors, so that
+   * timing does not reveal the author.
+   */
+  relaying(id: RumorId, verdict: Verdict): Relaying {
+    const { config, random } = this.#context;
+    if (!isRelayed(verdict)) return NEVER;
+    // If this node also holds the rumor for proxy passing, forward the received copy even if it has no hops left. Its
+    // arrival may make this node drop the held rumor without publishing it, and this node's subscribers may not get the
+    // rumor from any other node.
+    const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
+    if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
+    // Delay by at least 1 ms, so that peers cannot tell a forwarded rumor from this node's own. The exchange first
+    // announces a delayed rumor by its id, as it does this node's own rumors under `pass`, but would push an undelayed
+    // one in full.
+    return { delayMs: Math.max(1, leaveMs(random)), leastReach };
+  }
+
+  /**
+   * Publishes a rumor of the local agent, or starts proxy passing for it.
+   * @param refused the pals that `tell` keeps out
+   */
+  published({ id, body, bytes, hops: most = MAX_HOPS }: In<Body, 'Published'>, refused: readonly PeerId[]): void {
+    const { config, given, our } = this.#context;
+    // With 0 hops, send nothing. Urbit's /lib/gossip decrements the hops before it checks for 0, and crashes.
+    if (config.hops === 0 || most === 0)
+      return this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
+    // With `pass: 'stem'`, all rumors start with the hops given in code, so that a user's own setting does not identify
+    // the author: test/rules.md#same-start.
+    const hops = Math.min(most, config.pass === 'stem' ? given.hops : config.hops) - 1;
+    if (config.pass === false)
+      this.#context.emit({ type: 'Publish', id, hops, body, from: our, had: true, isHidden: false });
+    const passed = config.pass !== false && this.#passing.take({ id, body, bytes, hops, from: our, delivered: true });
+    this.#context.emit({ type: 'ReportPublished', id, hops, body, passed, refused });
+  }
+
+  /**
+   * Sends a new subscriber one of the rumors that the agent's `onWatch` returned for it, if the rumor has hops left.
+   * See test/rules.md#first-answers.
+   */
+  firstAnswer({ to, id, seen, body }: In<Body, 'FirstAnswerGiven'>): void {
+    const { config, maxHops } = this.#context;
+    const isHidden = seen === undefined && this.#passing.has(id);
+    if (config.hops === 0 || !this.#context.mayTell(to) || isHidden) return;
+    const hops = seen === undefined ? 0 : Math.min(seen.hops, maxHops) - 1;
+    if (hops >= 0) this.#context.emit({ type: 'Answer', id, hops, body });
+  }
+
+  received({ id, from, hops, verdict, bytes, body }: In<Body, 'RumorHeard'>): void {
+    this.#passing.proxies.responded(from);
+    this.#passing.publishedCopyReceived(id, from, hops);
+    if (verdict.type === 'unknown') this.#addToQuarantine(id, from, bytes, body);
+  }
+
+  /**
+   * Handles a request to be a rumor's proxy: test/rules.md#w19 and #loops. The reply does not reveal whether this node
+   * had seen the rumor.
+   */
+  poked({ id, from, hops: onWire, seen, verdict, bytes, body }: In<Body, 'RumorPoked'>): void {
+    const { config, maxHops } = this.#context;
+    // Check for room to hold the rumor before checking whether it is a duplicate. In the other order, the reply would
+    // reveal to the sender whether this node had already seen the rumor.
+    const hasRoom = config.pass === false || this.#passing.admits(from, bytes);
+    if (!this.#context.mayHear(from) || config.hops === 0 || !hasRoom)
+      return this.#context.emit({ type: 'Refuse', reason: REJECTED });
+    this.#passing.proxies.responded(from);
+    const hops = Math.min(onWire, maxHops - 1);
+    const had = seen?.delivered === true;
+    if (this.#passing.has(id)) return void this.#passing.take({ id, body, bytes, hops, from, delivered: had });
+    if (seen?.relayed === true) return;
+    if (verdict.type === 'invalid') {
+      this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
+      this.#context.notice({
+        name: 'invalid-data',
+        peer: from,
+        reason: verdict.reason,
+        ...(verdict.error !== undefined && { error: verdict.error }),
+      });
+      if (!had) this.#context.emit({ type: 'Deliver', id, from, body });
+    } else if (config.pass === false) {
+      this.#context.emit({ type: 'Publish', id, hops, body, from, had, isHidden: false });
+    } else {
+      const isNew = config.pass === true && !had;
+      this.#passing.take({ id, body, bytes, hops, from, delivered: had }, isNew);
+      if (isNew) this.#context.emit({ type: 'Deliver', id, from, body });
+    }
+  }
+
+  quarantineRead({ id }: In<Body, 'QuarantineRead'>): void {
+    this.#quarantine.delete(id);
+    this.#context.emit({ type: 'ForgetQuarantined', id });
+  }
+
+  #addToQuarantine(id: RumorId, from: PeerId, bytes: number, body: Body): void {
+    if (this.#quarantine.has(id)) return;
+    const { order, dropped } = this.#quarantine.add(id, bytes);
+    for (const oldest of dropped) this.#context.emit({ type: 'ForgetQuarantined', id: oldest });
+    if (order !== undefined) this.#context.emit({ type: 'SaveQuarantined', id, order, from, body });
+    const count = dropped.length + (order === undefined ? 1 : 0);
+    if (count > 0) this.#context.notice({ name: 'quarantine-full', count });
+  }
+}
+
+/**
+ * Whether a rumor is forwarded. A rumor with an unknown mark is forwarded without a schema check. A rumor with an
+ * unknown format version (`kind`) is not, because a newer protocol may have other forwarding rules for it.
+ */
+function isRelayed(verdict: Verdict): boolean {
+  return verdict.type === 'valid' || (verdict.type === 'unknown' && verdict.what === 'mark');
+}

@@ -1,0 +1,367 @@
+/**
+ * Keeps one object equal to its log of calls, by optimistic replication as in Bayou (Terry et al., 1995): a call is
+ * applied when it arrives, and the object is rolled back and replayed if that was out of order.
+ *
+ * The state is a function of the set of calls in the log. {@link RollbackReplayObject.replay} computes it from any
+ * state, so it repairs every other difference, too: a method that threw halfway, or a call that did not reach the disk.
+ */
+import type { AgentEvent, Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { byOrder } from './call-codec.ts';
+import type { CallPosition } from './call-codec.ts';
+import type { Snapshot, SnapshotTip } from './call-log.ts';
+import type { CheckedObject } from './options.ts';
+import { decodeState, encodeState } from './snapshot-codec.ts';
+import { andThen, attempt, inSequence } from './maybe-promise.ts';
+import type { MaybePromise } from './maybe-promise.ts';
+
+/** A snapshot is due after this many calls (our choice: they take some tens of ms to replay). */
+export const SNAPSHOT_EVERY = 1_000;
+/** A snapshot leaves out this many of the newest calls, so that concurrent calls rarely sort before it (our choice). */
+export const SNAPSHOT_LAG = 100;
+/**
+ * When the agent starts, a snapshot is already due after this many calls, which is fewer than usual. The start replays
+ * those calls anyway, and the snapshot spares the next start that work (our choice).
+ */
+const SNAPSHOT_AT_START = 100;
+/**
+ * If the agent replays at least this many calls after the snapshot when it starts, it saves the object's resulting
+ * state beside the snapshot ({@link SnapshotTip}), so that the next start can skip those calls (our choice: about 2 ms
+ * of replay).
+ */
+export const TIP_AFTER = 25;
+/**
+ * The largest object state, in bytes, of which a newer copy is saved between two snapshots to speed up the next start.
+ * Saving a larger state would cost more than the replay that it spares (our choice).
+ */
+export const MAX_TIP_BYTES: number = 16 * 1024;
+/**
+ * The most that one call advances the Lamport clock (our choice: more calls than a call log holds). Without this bound,
+ * one call with the highest possible timestamp would leave no room for subsequent calls.
+ */
+const MAX_CLOCK_STEP: number = 2 ** 24;
+
+/**
+ * The version of the encoding of snapshots. It is part of each snapshot's version, so that a snapshot in another
+ * encoding is ignored and computed anew.
+ */
+const ENCODING = { encoding: 2 };
+
+/**
+ * For each object that cannot be rolled back, because it lacks the option `reset`: the ids of the calls applied to it.
+ * Like the object, the set outlives a restart of the agent, so no call is applied twice.
+ */
+const appliedTo = new WeakMap<object, Set<string>>();
+
+/** The fields of a method call that {@link RollbackReplayObject} needs to order the call and apply it to the object. */
+export interface OrderedCall extends CallPosition {
+  readonly method: string;
+  readonly by?: PeerId;
+  /**
+   * Identifies the call when checking whether it has already been applied. It is set only for calls in a group, whose
+   * `id` will not do: `id` contains the author's id, which can change when two groups merge.
+   */
+  readonly key?: string;
+}
+
+/**
+ * The log from which an object's calls are replayed: the agent's own log if the object gossips among friends, or else
+ * the message log of its group. The class `CallLog` documents the methods.
+ */
+export interface ReplicaLog<Call> {
+  readonly snapshot: Snapshot | undefined;
+  /** Appends the calls that were applied to the object, and are not in the call log yet. */
+  flush?(): void;
+  unpacked(): readonly Call[];
+  /**
+   * Saves a newer copy of the object's state (the tip) beside the stored snapshot, to shorten the replay at the next
+   * start. Tips are used only if the call log implements both `addTip` and `besides`.
+   */
+  addTip?(tip: SnapshotTip): Effect;
+  besides?(ids: readonly string[]): readonly Call[] | undefined;
+  all(): readonly Call[];
+  pack(snapshot: Snapshot): readonly Effect[];
+}
+
+/** The result of rolling an object back: the state that it has loaded, and the calls to replay from there. */
+interface Rewound<Call> {
+  /** The calls to apply, in order. */
+  readonly calls: readonly Call[];
+  /**
+   * The saved state that the object has loaded: the snapshot, or the newer copy of the state that is stored beside it.
+   * Absent if the object has loaded none.
+   */
+  readonly from?: Pick<Snapshot, 'last' | 'state'>;
+  /**
+   * Set if the object has loaded a saved state that is newer than the snapshot. It lists the ids of the calls that this
+   * state includes and the snapshot does not, which need no replay.
+   */
+  readonly skipped?: readonly string[];
+}
+
+interface Codec<Call> {
+  /**
+   * Decodes the argument with which to call the object's method.
+   * @throws Error if this version of the app does not accept the call
+   */
+  argumentOf(call: Call): unknown;
+}
+
+export class RollbackReplayObject<Call extends OrderedCall> {
+  /** The Lamport clock. A local call gets this value plus one as its timestamp. */
+  clock: number;
+  /**
+   * True while the app's own code is on the stack: one of the object's replicated methods, or its `reset` or `load`
+   * function.
+   */
+  isInside = false;
+  readonly #target: CheckedObject;
+  readonly #codec: Codec<Call>;
+  readonly #log: ReplicaLog<Call>;
+  /** The position of the applied call that sorts last. A new call that sorts before it is out of order. */
+  #last: CallPosition | undefined;
+  #isOutOfOrder = false;
+  /** The number of calls that the next start would replay. */
+  #sinceSnapshot = 0;
+  /**
+   * Whether snapshots are taken. After one fails, this stays false until the agent restarts: otherwise a snapshot would
+   * always be due, and each call would cause a replay.
+   */
+  #takesSnapshots: boolean;
+  /**
+   * True until the first replay since the agent started has rolled the object back. Only that replay may begin at the
+   * tip, a saved copy of the object's state that is newer than the snapshot.
+   */
+  #isStart = true;
+  /** A cancellation token. Replacing it ends a replay that still waits for a method's promise. */
+  #epoch: object = {};
+
+  constructor(target: CheckedObject, codec: Codec<Call>, log: ReplicaLog<Call>) {
+    this.#target = target;
+    this.#codec = codec;
+    this.#log = log;
+    this.#takesSnapshots = target.snapshot !== undefined;
+    this.clock = log.snapshot?.clock ?? 0;
+  }
+
+  /** Whether the calls were applied in another order than their total order, so that a replay is needed. */
+  get isOutOfOrder(): boolean {
+    return this.#isOutOfOrder;
+  }
+
+  /** Whether {@link replay} has work to do: to reorder calls, or to take a snapshot. */
+  get isReplayDue(): boolean {
+    return this.#isOutOfOrder || (this.#takesSnapshots && this.#sinceSnapshot >= SNAPSHOT_EVERY + SNAPSHOT_LAG);
+  }
+
+  /** A token that changes when a replay begins or the agent stops, so that work in progress can detect either. */
+  get epoch(): object {
+    return this.#epoch;
+  }
+
+  /** Whether only {@link replay} can apply this call: it sorts before applied calls, or was already applied. */
+  needsReplayFor(call: Call): boolean {
+    if (this.#target.reset === undefined) return this.#applied.has(call.key ?? call.id);
+    return this.#isOutOfOrder || (this.#last !== undefined && byOrder(call, this.#last) <= 0);
+  }
+
+  /** Applies a new call, in order or not. Throws, or rejects, as the method does. */
+  apply(call: Call): MaybePromise {
+    this.#witness(call);
+    this.#sinceSnapshot += 1;
+    if (this.#last === undefined || byOrder(call, this.#last) > 0) this.#last = call;
+    else this.#isOutOfOrder = this.#target.reset !== undefined;
+    return this.#invoke(call);
+  }
+
+  /**
+   * Brings the object to the state that its call log defines. An object without the option `reset` cannot be rolled
+   * back, so it only gets the calls that it is missing.
+   * @returns effects that save a snapshot if one is due, and report failures
+   */
+  replay(bowl: Bowl): MaybePromise<readonly Effect[]> {
+    this.#log.flush?.();
+    const epoch = (this.#epoch = {});
+    const effects: Effect[] = [];
+    const failures: unknown[] = [];
+    // Mark the object as out of order until the replay completes. If `reset` throws, the next call then replays again.
+    this.#isOutOfOrder = this.#target.reset !== undefined;
+    return andThen(this.#rewind(effects), ({ calls, from, skipped = [] }) => {
+      for (const call of calls) this.#witness(call);
+      const [cut, isStart] = [this.#cutOf(calls, from), this.#isStart];
+      this.#isStart = false;
+      let taken: Snapshot | undefined;
+      const each = (call: Call, index: number): MaybePromise => {
+        if (this.#epoch !== epoch) return undefined;
+        // A call that throws does so at every node, so it must not block the calls after it.
+        const applied = attempt(
+          () => this.#invoke(call),
+          (error) => void failures.push(error),
+        );
+        return index === cut ? andThen(applied, () => void (taken = this.#takeSnapshot(call, bowl, effects))) : applied;
+      };
+      return andThen(inSequence(calls, each), () => {
+        if (this.#epoch !== epoch) return [];
+        this.#last = calls.at(-1) ?? from?.last;
+        this.#isOutOfOrder = false;
+        this.#sinceSnapshot = skipped.length + calls.length - cut - 1;
+        const snapshot = cut < 0 ? from && this.#log.snapshot : taken;
+        if (isStart && snapshot !== undefined) this.#addTip(snapshot, skipped, calls.slice(cut + 1), bowl, effects);
+        return failures.length === 0 ? effects : [...effects, failure('call-failed', failures[0], failures.length)];
+      });
+    });
+  }
+
+  /** Cancels any replay, because the agent has stopped, and another agent or a restarted one may now own the object. */
+  stop(): void {
+    this.#epoch = {};
+  }
+
+  /**
+   * Rolls the object back to the snapshot, or to its initial state.
+   * @returns the calls to apply from there
+   */
+  #rewind(effects: Effect[]): MaybePromise<Rewound<Call>> {
+    const { reset, replay, snapshot: options } = this.#target;
+    if (!replay) return { calls: [] };
+    if (reset === undefined) {
+      const all = this.#log.all();
+      for (const call of all) this.#witness(call);
+      return { calls: all.filter(({ id, key = id }) => !this.#applied.has(key)) };
+    }
+    const fromNothing = (): MaybePromise<Rewound<Call>> =>
+      andThen(this.#enter(reset), () => ({ calls: this.#log.all() }));
+    const { snapshot } = this.#log;
+    if (options === undefined || snapshot?.version !== this.#version) return fromNothing();
+    const rewound = this.#fromTip(snapshot) ?? { calls: this.#log.unpacked(), from: snapshot };
+    const { calls, from } = rewound;
+    if (!follow(calls, from.last)) return fromNothing();
+    const load = (): MaybePromise => this.#enter(() => options.load(decodeState(from.state)));
+    return attempt<Rewound<Call>>(
+      () => andThen(andThen(this.#enter(reset), load), () => rewound),
+      (error) => {
+        this.#snapshotFailed(error, effects);
+        return fromNothing();
+      },
+    );
+  }
+
+  /**
+   * Lets the replay at startup begin at the tip, a saved copy of the object's state that is newer than the snapshot.
+   * Returns `undefined` if there is no usable tip. A tip is unusable if it lacks a call that sorts before its last
+   * call, or if this replay has to take a new snapshot, which needs an older state than the tip's.
+   */
+  #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
+    if (!this.#isStart || tip === undefined) return undefined;
+    const skipped = tip.ids.split(',');
+    const calls = this.#log.besides?.(skipped);
+    if (calls === undefined || skipped.length + calls.length >= SNAPSHOT_AT_START + SNAPSHOT_LAG) return undefined;
+    if (!follow(calls, tip.last)) return undefined;
+    this.clock = Math.max(this.clock, tip.clock);
+    return { calls, from: tip, skipped };
+  }
+
+  /**
+   * Saves the object's current state beside the snapshot, as a {@link SnapshotTip}, to shorten the next start.
+   * @param calls the calls that this replay applied after the snapshot
+   */
+  #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
+    if (this.#log.addTip === undefined || calls.length < TIP_AFTER || snapshot.state.length > MAX_TIP_BYTES) return;
+    const { count, id } = calls.at(-1)!;
+    const ids = [...skipped, ...calls.map((call) => call.id)].join();
+    try {
+      const state = encodeState(this.#target.snapshot!.save());
+      const tip: SnapshotTip = { last: { count, id }, clock: this.clock, state, ids };
+      if (state.length > MAX_TIP_BYTES) return;
+      // The newer copy of the state (`tip`) is stored in the same saved value as the snapshot. If this replay has just
+      // taken the snapshot, the call log does not have it yet, so `pack` builds that value. Only the last effect of
+      // `pack`, which saves the value, is needed: the others are already in `effects`.
+      const saved =
+        snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
+      effects.push(bowl.check([...effects, saved]).at(-1)!);
+    } catch {
+      // Ignore the failure to save a newer copy of the object's state. The copy only saves time, and the next start
+      // replays the calls instead. The next snapshot meets the error again, and reports it.
+    }
+  }
+
+  /** The index of the call after which to take a snapshot; -1 if none is due. */
+  #cutOf(calls: readonly Call[], from: Rewound<Call>['from']): number {
+    if (!this.#takesSnapshots) return -1;
+    const lagging = calls.length - SNAPSHOT_LAG - 1;
+    const outdated = from === undefined ? this.#log.snapshot : undefined;
+    if (outdated === undefined)
+      return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
+    // The new snapshot must cover at least the calls that the old snapshot covers, since the call log has already moved
+    // those calls into batches, and a replay from a snapshot does not read the batches.
+    const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
+    return Math.max(lagging, lastPacked);
+  }
+
+  #takeSnapshot({ count, id }: Call, bowl: Bowl, effects: Effect[]): Snapshot | undefined {
+    try {
+      const state = encodeState(this.#target.snapshot!.save());
+      const snapshot = { last: { count, id }, clock: this.clock, version: this.#version, state };
+      effects.push(...bowl.check(this.#log.pack(snapshot)));
+      return snapshot;
+    } catch (error) {
+      this.#snapshotFailed(error, effects);
+      return undefined;
+    }
+  }
+
+  #snapshotFailed(error: unknown, effects: Effect[]): void {
+    this.#takesSnapshots = false;
+    effects.push(failure('snapshot-failed', error));
+  }
+
+  /**
+   * The version of a snapshot. It includes the method names, because a call of a method that is not shared is skipped.
+   */
+  get #version(): string {
+    const { snapshot, methods } = this.#target;
+    return JSON.stringify([ENCODING, snapshot?.version ?? null, ...[...methods.keys()].sort()]);
+  }
+
+  get #applied(): Set<string> {
+    const { object } = this.#target;
+    if (!appliedTo.has(object)) appliedTo.set(object, new Set());
+    return appliedTo.get(object)!;
+  }
+
+  #invoke(call: Call): MaybePromise {
+    const { methods, reset, replay, by } = this.#target;
+    if (replay && reset === undefined) this.#applied.add(call.key ?? call.id);
+    const data = this.#codec.argumentOf(call);
+    const method = methods.get(call.method)!;
+    return this.#enter(() => (by ? method(data, call.by) : method(data)));
+  }
+
+  #enter(run: () => unknown): MaybePromise {
+    this.isInside = true;
+    try {
+      return andThen(run(), () => undefined);
+    } finally {
+      this.isInside = false;
+    }
+  }
+
+  #witness({ count }: Call): void {
+    this.clock = Math.max(this.clock, Math.min(count, this.clock + MAX_CLOCK_STEP));
+  }
+}
+
+/** Whether all of the sorted calls come after the position `last`. */
+function follow(calls: readonly CallPosition[], last: CallPosition): boolean {
+  return calls[0] === undefined || byOrder(calls[0], last) > 0;
+}
+
+/** Creates the effect that reports on the app's `events$` an error that the object threw. */
+export function failure(name: 'call-failed' | 'snapshot-failed', thrown: unknown, count = 1): Effect {
+  const error =
+    thrown instanceof Error ? thrown : new Error('The object threw something else than an Error.', { cause: thrown });
+  return {
+    type: 'report',
+    report: { type: 'event', event: { name, reason: error.message, error, count } satisfies AgentEvent },
+  };
+}

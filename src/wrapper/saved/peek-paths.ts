@@ -1,0 +1,22 @@
+/**
+ * The paths at which the node reads the state of `withGossip` with a peek, a read-only query to an agent. They have a
+ * file of their own, separate from the other reserved names in reserved-wires-and-keys.ts, because every browser bundle
+ * loads these paths, even one without `withGossip`.
+ */
+import type { Path } from '../../base/agent.ts';
+import { isPeerId, isRumorId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
+import { PrefixedNames } from './wire-and-key-prefixes.ts';
+
+/** The path at which a read-only query to the agent (a peek) returns the gossip config in effect. */
+export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
+/**
+ * The paths, one for each peer, at which a read-only query to the agent (a peek) returns why `tell` excludes that peer.
+ */
+export const REFUSAL_PEEKS: PrefixedNames<PeerId> = new PrefixedNames('/x/~/gossip/refusal/', isPeerId);
+/**
+ * The paths, one for each rumor held for proxy passing, at which a read-only query to the agent (a peek) returns where
+ * that rumor came from and went to.
+ */
+export const HELD_PEEKS: PrefixedNames<RumorId> = new PrefixedNames('/x/~/gossip/held/', isRumorId);
