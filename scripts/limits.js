@@ -148,8 +148,8 @@ const ELSEWHERE = {
     'Chains in one store, one for each replica such as a document':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxChains',
     'Time after which an unused store is deleted': 'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',
-    'The latest files of one person that keepers hold': 'groups/attachments/keeper-files.ts MAX_KEPT',
-    'Size of those files': 'groups/attachments/keeper-files.ts KEPT_BYTES',
+    'The latest files of one person that keepers hold, for each group': 'groups/attachments/keeper-files.ts MAX_KEPT',
+    'Total size of those files, for each group': 'groups/attachments/keeper-files.ts KEPT_BYTES',
     'Further files that `notKept` lists': 'groups/attachments/keeper-files.ts MAX_RECENT',
     'Age up to which `notKept` lists them': 'groups/attachments/keeper-files.ts RECENT_MS',
     'Sealed boxes that wait for one device': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
