@@ -147,6 +147,8 @@ export type DirectoryCommand =
    * the peer needs in order to answer, and is sent first, in a poke.
    */
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
+  /** Leaves the subscription of an `ask` that got no answer. */
+  | { readonly type: 'cancel'; readonly peer: PeerId; readonly path: string }
   | { readonly type: 'attempts'; readonly attempts: Attempts }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
@@ -280,6 +282,7 @@ function runCommand(command: DirectoryCommand, { saved, now }: Bowl): readonly E
     const asking = watch(ASK_WIRE + path, peer, GROUPS, path);
     return shown === undefined ? [asking] : [poke(LINK_PATH, peer, GROUPS, LINK_REQUEST_MARK, shown), asking];
   }
+  if (command.type === 'cancel') return [leave(ASK_WIRE + command.path, command.peer, GROUPS)];
   if (command.type === 'attempts') return [save(ATTEMPTS, command.attempts)];
   if (command.type === 'group') {
     if (command.group === undefined) return [forget(GROUP + command.name)];

@@ -2,8 +2,7 @@
  * A typed interface to the agent `groups`: the saved list of this node's groups, and requests to the same agent on
  * peers.
  */
-import { filter, from, ignoreElements, map, merge, Subject, throwIfEmpty } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { filter, from, ignoreElements, map, merge, Observable, Subject, throwIfEmpty } from 'rxjs';
 import type { Agent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -40,6 +39,8 @@ export class GroupRegistry {
    * its state before the write has finished, and for a while after a failed write.
    */
   readonly #unsaved = new Set<string>();
+  /** The latest request for each peer and path, until it is answered. Equal requests share one subscription. */
+  readonly #unanswered = new Map<string, object>();
   readonly #changes = new Subject<void>();
   /** Emits when a group is saved or removed. */
   readonly changes$: Observable<void> = this.#changes.asObservable();
@@ -116,16 +117,32 @@ export class GroupRegistry {
   }
 
   /**
-   * Subscribes to a path of a peer's `groups` agent, and emits the answer.
+   * Subscribes to a path of a peer's `groups` agent, and emits the answer. Unsubscribing before the answer cancels
+   * the request. The node would otherwise repeat it at each new link, and an inviter would admit a device that has
+   * given up.
    * @param shown data that the peer needs in order to answer. They are sent in a poke, before the subscription
    */
   ask(peer: PeerId, path: string, shown?: object): Observable<DirectoryAnswer> {
+    const key = peer + path;
     const answers = this.#app.watch(ANSWERS_PATH).pipe(
       map(({ data }) => data as DirectoryAnswer),
       filter((answer) => answer.peer === peer && answer.path === path),
+      map((answer) => {
+        this.#unanswered.delete(key);
+        return answer;
+      }),
       throwIfEmpty(() => new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' })),
     );
+    const cancellation = new Observable<never>(() => {
+      this.#unanswered.set(key, answers);
+      return () => {
+        if (this.#unanswered.get(key) !== answers) return;
+        this.#unanswered.delete(key);
+        // The command fails if the node is closed, which has ended the subscription, too.
+        this.command({ type: 'cancel', peer, path }).catch(() => undefined);
+      };
+    });
     // `merge` subscribes to the answers before it asks, so that none is missed.
-    return merge(answers, from(this.command({ type: 'ask', peer, path, shown })).pipe(ignoreElements()));
+    return merge(cancellation, answers, from(this.command({ type: 'ask', peer, path, shown })).pipe(ignoreElements()));
   }
 }
