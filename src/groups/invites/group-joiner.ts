@@ -158,7 +158,8 @@ export class GroupJoiner {
     const invitedTo = await inviter.group().catch((error: unknown) => {
       if (as === undefined) throw error;
     });
-    const known = this.#directory.nameOf((group) => idOfGroup(group) === invitedTo?.id);
+    // An any-member link names its group itself, so the id is known even if no member answers, or all refuse.
+    const known = this.#directory.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
     if (known === undefined) await this.#expectFreeName(as ?? invitedTo?.name, as !== undefined);
   }
 

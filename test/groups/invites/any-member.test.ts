@@ -346,6 +346,15 @@ test.each([
   },
 );
 
+test('a removed person is told that an earlier link is used up, also when asking for the name that the group has', async () => {
+  const friends = new Friends();
+  const [[, trip], [mal, atMal]] = await friends.group('Ann', 'Mal');
+  const link = await trip.invite(ANY);
+  await trip.remove(mal.id);
+  await named(atMal, 'Ann');
+  await expect(mal.accept(link, { as: 'trip' })).rejects.toMatchObject({ code: 'HEARSAY_INVITE_USED' });
+});
+
 test('a link holds no secret of the group, and fits a QR code', async () => {
   const [[, trip]] = await new Friends().group('Ann', 'Bob', 'Cat', 'Dan', 'Eve', 'Fay');
   const link = await trip.invite({ ...ANY, people: 20 });
