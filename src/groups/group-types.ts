@@ -146,7 +146,8 @@ export interface GroupEvent {
    * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
    * - `not-linked`: another device of yours could not be let into this group.
    * - `not-upgraded`: a device of a `person` has missed the group's upgrade, and this device, which was admitted after
-   *   it, cannot reach that one. A new invite link makes it follow.
+   *   it, cannot reach that one. A new invite link makes it follow. Or that device is online and does not follow, so it
+   *   needs an update of hearsay, and must remove nobody until then: see {@link Group.upgrade}.
    * - `keeper`: a friend who stores messages for the group lost something, or gave something that members did not put
    *   there.
    * - `too-large`: shared data, or what you show in a document, are too large for others.
@@ -370,6 +371,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * messages, documents and files, this object goes on working, and the creator becomes the owner. Members follow by
    * themselves. Those whose release lacks v3 get a message that tells them to update, and nothing newer until they
    * have. In a group of protocol v3, this does nothing.
+   *
+   * **Have all devices of all members update hearsay first.** An earlier release sees nothing that is signed under v3.
+   * If it removes a person or a device, all members lose that one's messages, invites and changes of roles since the
+   * upgrade, for good. The event `not-upgraded` names the people who are online with such a release.
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_STORE_FAILED`
    */
   upgrade(): Promise<void>;

@@ -1,28 +1,71 @@
 /**
- * Reports members who have missed an upgrade to a device that was admitted after it. Such a device is not in the
- * group's previous topic, where those members still are, so it can neither reach them nor tell them of the upgrade
- * (docs/protocol/appendix-upgrades.md, "The earlier topic").
+ * Raises the event `not-upgraded` for members who have not followed a group's upgrade, and so are still in its previous
+ * topic (docs/protocol/appendix-upgrades.md, "The earlier topic").
  */
-import { takeWhile } from 'rxjs';
+import { merge, takeWhile } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
+import type { GroupShell } from '../core/group-shell.ts';
 import type { AnyHandle } from './open-group-registry.ts';
 
-const REASON =
-  'a device of this person has missed the upgrade of the group, and exchanges no messages with this one until it follows. It follows once it reaches a member from before the upgrade or a keeper, or accepts a new invite link';
+/**
+ * How long a neighbour in the previous topic may take to follow the upgrade, in ms, before it is taken for an earlier
+ * release (our choice: following takes a round of anti-entropy and a copy of the history).
+ */
+const FOLLOW_MS = 60_000;
 
-/** Emits `not-upgraded` once for each such person, until the group closes or is upgraded again. */
-export function reportMissedUpgrades(handle: AnyHandle): void {
+const UNREACHABLE =
+  'a device of this person has missed the upgrade of the group, and exchanges no messages with this one until it follows. It follows once it reaches a member from before the upgrade or a keeper, or accepts a new invite link';
+const OUTDATED =
+  'a device of this person is online and does not follow the upgrade of the group, so it needs an update of hearsay. Until then it must remove no person or device: that would revoke all their messages, invites and changes of roles since the upgrade';
+
+/** Emits `not-upgraded` once for each person concerned, until the group closes or is upgraded again. */
+export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
   const shell = handle.shell!;
   const reported = new Set<PeerId>();
-  // A device without any profile is a newcomer or the spare key of a backup, and is not in the previous topic.
-  const isBehind = (device: PeerId): boolean =>
-    shell.members.hasProfile(device) && shell.members.isBehind?.(device) === true;
+  const report = (person: PeerId, reason: string): void => {
+    if (reported.has(person)) return;
+    reported.add(person);
+    handle.warn({ name: 'not-upgraded', person, reason });
+  };
+  if (shell.earlier === undefined) findUnreachable(handle, (person) => report(person, UNREACHABLE));
+  else findOutdated(handle, clock, (person) => report(person, OUTDATED));
+}
+
+/** A device that was admitted after the upgrade is not in the previous topic, so it can reach nobody who is behind. */
+function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): void {
+  const shell = handle.shell!;
   handle.people$.pipe(takeWhile(() => handle.shell === shell)).subscribe((people) => {
     if (!people.some(({ me }) => me)) return;
-    for (const { id, devices } of people) {
-      if (reported.has(id) || !devices.some((device) => device !== shell.our && isBehind(device))) continue;
-      reported.add(id);
-      handle.warn({ name: 'not-upgraded', person: id, reason: REASON });
-    }
+    for (const { id, devices } of people) if (devices.some((device) => isBehind(shell, device))) found(id);
   });
+}
+
+/**
+ * Finds the devices that stay behind although they are neighbours in a previous topic. Such a device sees nothing that
+ * is signed under the new version, so a removal by it keeps none of that. The check runs at each update of the group,
+ * and needs no timer: the risk grows only when somebody writes.
+ */
+function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) => void): void {
+  const shell = handle.shell!;
+  let sinceMs = new Map<PeerId, number>();
+  const check = (): void => {
+    const nowMs = clock.now();
+    const behind = earlierNeighboursOf(shell).filter((device) => isBehind(shell, device));
+    sinceMs = new Map(behind.map((device) => [device, sinceMs.get(device) ?? nowMs]));
+    for (const [device, ms] of sinceMs) if (nowMs - ms >= FOLLOW_MS) found(shell.members.members.get(device)!.person);
+  };
+  // The group's handle reports a failure of the shell.
+  merge(shell.updates$, shell.earlier!.updates$)
+    .pipe(takeWhile(() => handle.shell === shell))
+    .subscribe({ next: check, error: () => undefined });
+}
+
+function earlierNeighboursOf({ earlier }: GroupShell): readonly PeerId[] {
+  return earlier === undefined ? [] : [...earlier.topic.neighbours, ...earlierNeighboursOf(earlier)];
+}
+
+/** A device without any profile is a newcomer or the spare key of a backup, and is not in the previous topic. */
+function isBehind({ our, members }: GroupShell, device: PeerId): boolean {
+  return device !== our && members.isIn(device) && members.hasProfile(device) && members.isBehind?.(device) === true;
 }

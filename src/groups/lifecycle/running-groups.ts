@@ -359,8 +359,7 @@ export class RunningGroups {
         before,
         app,
       );
-    if (group.began !== undefined && withPreviousVersions(group).before === undefined)
-      ending!.reportMissedUpgrades(handle);
+    if (group.began !== undefined) ending!.reportMissedUpgrades(handle, this.#port.clock);
     if (this.#isClosed) await handle.end();
     else this.#opened.next(handle);
     return handle;

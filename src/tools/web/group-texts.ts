@@ -30,7 +30,7 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
     case 'not-linked':
       return 'Another device of yours could not be let in, so it does not get these messages. Its hearsay may need an update.';
     case 'not-upgraded':
-      return `A device of ${who} has missed the upgrade of this group. If messages do not get through, send a new invite, to be opened on that device.`;
+      return `A device of ${who} has missed the upgrade of this group. Ask them to update hearsay, and to remove nobody until then. If messages still do not get through, send a new invite, to be opened on that device.`;
     default:
       return undefined;
   }

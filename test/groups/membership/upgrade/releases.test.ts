@@ -115,3 +115,37 @@ test('a group of v1 goes to v3 in one call, and both releases are told to update
     expect([one.texts, rolesAt(one)]).toEqual([ann.texts, 'Ann: owner, Bob: member, Cat: member, Dan: member']);
   expect(mal.texts).toEqual(['v1']);
 });
+
+test.each([FIRST, SECOND])('members are warned once of a device that stays online with release %s', async (commit) => {
+  const world = new Timed();
+  const [bob] = await oldDevice(world, 'Bob', commit);
+  await bob.open();
+  const ann = await (await world.device('Ann')).join(bob);
+  const [cat, dan] = [await (await world.device('Cat')).join(ann), await (await world.device('Dan')).join(ann)];
+  await stopAll(dan);
+  await done(world, ann.trip.upgrade());
+  for (const text of ['one', 'two', 'three', 'four']) await cat.say(text);
+  await startAll(world, dan);
+  await cat.say('five');
+  expect(ann.events).toEqual([
+    { name: 'not-upgraded', person: bob.id, reason: expect.stringContaining('must remove no person or device') },
+  ]);
+});
+
+test('a removal by release 9ff840f holds, and members are told that it revokes what its target did under v3', async () => {
+  const world = new Timed(2);
+  const [ann] = await world.group('Ann');
+  const [bob] = await oldDevice(world, 'Bob', SECOND);
+  await bob.join(ann);
+  const cat = await (await world.device('Cat')).join(bob);
+  await cat.befriend(ann);
+  await cat.say('v2');
+  await done(world, ann.trip.upgrade());
+  const dan = await (await world.device('Dan')).join(cat);
+  await cat.say('v3');
+  await done(world, bob.trip.remove(cat.id));
+  await ann.say('secret');
+  expect([rolesAt(ann), ann.texts]).toEqual(['Ann: owner, Bob: member', ['v2', 'secret']]);
+  expect(ann.events.flatMap(({ name, person }) => (name === 'revoked' ? [person] : []))).toEqual([cat.id, dan.id]);
+  for (const one of [cat, dan]) expect(one.texts).not.toContain('secret');
+});
