@@ -9,7 +9,7 @@ import { put } from './database/level-helpers.ts';
 import type { Operation } from './database/level-helpers.ts';
 import { valueKey } from './database/key-layout.ts';
 import type { JournalRecord } from './journal/record.ts';
-import { ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/id-record.ts';
+import { eraseTag, ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/id-record.ts';
 import type { EventChanges, CommitCallback, Remembered } from './store.ts';
 
 export interface BatchPort {
@@ -77,6 +77,8 @@ export class CommitBatch {
       at += ID_RECORD_BYTES;
     }
     this.#port.remembered(bytes);
+    // The seen-set in RAM has read the tags, so those that must not reach the disk can be erased now.
+    entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
   }
 
   record(): JournalRecord {

@@ -46,6 +46,8 @@ export interface Remembered extends Seen {
   readonly id: RumorId;
   /** The peer that first sent the rumor. `undefined` for this node's own rumors. */
   readonly from?: PeerId | undefined;
+  /** Whether `from` must leave no trace on disk. The seen-set in RAM still uses it for fair eviction. */
+  readonly isDiscreet?: boolean;
 }
 
 /** One entry of the seen-set, in the form for export to another machine. */

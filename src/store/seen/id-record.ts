@@ -72,6 +72,11 @@ export function tagAt(bytes: Uint8Array, at: number): number {
   return (bytes[at + ID_BYTES + 1]! << 8) | bytes[at + ID_BYTES + 2]!;
 }
 
+/** Sets the sender's hash in the id record at offset `at` to 0, which this node's own rumors also have. */
+export function eraseTag(bytes: Uint8Array, at: number): void {
+  bytes.fill(0, at + ID_BYTES + 1, at + ID_BYTES + 3);
+}
+
 /** Reads the number of the rumor's agent (see agent-state-persistence.ts) from the id record at offset `at`. */
 export function agentAt(bytes: Uint8Array, at: number): number {
   return bytes[at + ID_BYTES + 3]!;

@@ -16,7 +16,7 @@ const MAX_KNOWN = 1_024;
 
 /**
  * Hashes peer ids to tags from 1 to 2^16 - 1. Tag 0 stands for this node's own rumors, and for rumor ids that were
- * stored under database schema 1, which recorded no sender.
+ * stored without a sender: with the `pass` option, or under database schema 1.
  */
 export class SenderHashTags {
   readonly #key: IdHashKey;

@@ -96,7 +96,10 @@ export class RumorRoutingDecisions<Body> {
   received({ id, from, hops, verdict, bytes, body }: In<Body, 'RumorHeard'>): void {
     this.#passing.proxies.responded(from);
     this.#passing.publishedCopyReceived(id, from, hops);
-    if (verdict.type === 'unknown') this.#addToQuarantine(id, from, bytes, body);
+    if (verdict.type !== 'unknown') return;
+    // With `pass`, the disk must not name the sender. This node's own id stands for a sender that is not known.
+    const { config, our } = this.#context;
+    this.#addToQuarantine(id, config.pass === false ? from : our, bytes, body);
   }
 
   /**

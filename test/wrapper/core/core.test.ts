@@ -452,6 +452,12 @@ rows('rumors that arrived', [
     input: hears({ verdict: { type: 'unknown', what: 'mark' } }),
     effects: [{ type: 'SaveQuarantined', id: ID, order: 0, from: BOB, body: 'news' }],
   },
+  {
+    name: 'with pass, a quarantined rumor is saved without its sender',
+    config: { hops: 2, pass: true },
+    input: hears({ verdict: { type: 'unknown', what: 'mark' } }),
+    effects: [{ type: 'SaveQuarantined', id: ID, order: 0, from: ANN, body: 'news' }],
+  },
 ]);
 
 describe('when a rumor may be relayed', () => {

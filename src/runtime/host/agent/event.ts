@@ -25,15 +25,17 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly watch?: Watch;
     }
   /**
-   * A received rumor. `from` is the sender, if it is known. `run` identifies the agent's incarnation when the rumor was
-   * queued, and changes at each restart. `done` is called once the agent has handled the rumor, before the commit;
-   * `isStuck` means that the rumor is a method call on a logged object, whose call log is full.
+   * A received rumor. `from` is the sender, if it is known, and `isDiscreet` keeps it off the disk. `run` identifies
+   * the agent's incarnation when the rumor was queued, and changes at each restart. `done` is called once the agent has
+   * handled the rumor, before the commit; `isStuck` means that the rumor is a method call on a logged object, whose
+   * call log is full.
    */
   | {
       readonly handler: 'onRumor';
       readonly rumor: ReadRumor;
       readonly reach: number;
       readonly from: PeerId | undefined;
+      readonly isDiscreet: boolean;
       readonly run: object;
       readonly done: (isStuck?: boolean) => void;
     }

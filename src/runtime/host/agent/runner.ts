@@ -160,9 +160,16 @@ export class AgentRunner {
   }
 
   /** Queues a rumor, and handles it at once if the agent is idle and its time slice is not used up. */
-  deliverRumor(rumor: ReadRumor, reach: number, from: PeerId | undefined, done: (isStuck?: boolean) => void): void {
+  deliverRumor(
+    rumor: ReadRumor,
+    reach: number,
+    from: PeerId | undefined,
+    isDiscreet: boolean,
+    done: (isStuck?: boolean) => void,
+  ): void {
     const isFree = this.#queue.length === 0;
-    this.#queue.push({ handler: 'onRumor', rumor, reach, from, src: from ?? this.#port.our, run: this.#run, done });
+    const src = from ?? this.#port.our;
+    this.#queue.push({ handler: 'onRumor', rumor, reach, from, isDiscreet, src, run: this.#run, done });
     if (!isFree || !this.#next()) this.#port.scheduleTurn();
   }
 

@@ -99,7 +99,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
     const peer = from?.id as PeerId | undefined;
     if (rumor.report !== undefined && number > this.replayUntil) this.#port.report(rumor.report);
     this.#isDone = this.#isLate = false;
-    if (number > this.replayUntil) runner.deliverRumor(rumor, reach, peer, this.#done);
+    if (number > this.replayUntil) runner.deliverRumor(rumor, reach, peer, this.exchange.isDiscreet, this.#done);
     else void this.#replay(rumor, number, reach, peer);
     this.#isLate = true;
     return this.#isDone;
@@ -130,7 +130,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
 
   #replay(rumor: ReadRumor, number: number, reach: number, peer: PeerId | undefined): Promise<void> {
     const handOver = (over: () => void): void =>
-      this.#port.runner.deliverRumor(rumor, reach, peer, (isStuck) => {
+      this.#port.runner.deliverRumor(rumor, reach, peer, this.exchange.isDiscreet, (isStuck) => {
         this.#done(isStuck);
         over();
       });

@@ -135,6 +135,7 @@ function newBatch(): Batch {
 }
 
 /** The seen-set entry for a delivered rumor. It is written even if the handler failed. */
-function heardOf({ rumor: { id, delayMs }, reach, from }: Extract<AgentInput, { handler: 'onRumor' }>): Remembered {
-  return { id, hops: reach, delivered: true, relayed: reach > 0 && delayMs < Infinity, from };
+function heardOf({ rumor, reach, from, isDiscreet }: Extract<AgentInput, { handler: 'onRumor' }>): Remembered {
+  const relayed = reach > 0 && rumor.delayMs < Infinity;
+  return { id: rumor.id, hops: reach, delivered: true, relayed, from, isDiscreet };
 }

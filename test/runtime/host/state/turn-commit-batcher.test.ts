@@ -142,14 +142,15 @@ test('that an agent has had a rumor is written with the rest of its event, whate
     rumor: { id, delayMs: 0, leastReach: 0 },
     reach: 2,
     from: BOB,
+    isDiscreet: true,
     src: BOB,
     run: {},
     done: () => undefined,
   };
   end(event, SAVES);
-  end({ ...event, rumor: { id, delayMs: Infinity, leastReach: 0 }, from: undefined }, NOTHING);
+  end({ ...event, rumor: { id, delayMs: Infinity, leastReach: 0 }, from: undefined, isDiscreet: false }, NOTHING);
   expect(appended.map(({ saves, remember }) => [saves?.length, remember])).toEqual([
-    [1, [{ id, hops: 2, delivered: true, relayed: true, from: BOB }]],
-    [0, [{ id, hops: 2, delivered: true, relayed: false }]],
+    [1, [{ id, hops: 2, delivered: true, relayed: true, from: BOB, isDiscreet: true }]],
+    [0, [{ id, hops: 2, delivered: true, relayed: false, isDiscreet: false }]],
   ]);
 });
