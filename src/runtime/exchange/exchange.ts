@@ -581,6 +581,7 @@ export class Exchange<Rumor extends RelayTerms> {
     if (this.isDiscreet && nowMs >= this.#forgetAtMs) this.#forgetSenders();
     if (nowMs >= this.#extendedDueMs) this.#sendExtended();
     let dueMs = Math.min(releaseMs, this.#extendedDueMs, this.#wanted.retryOverdue(nowMs));
+    if (this.isDiscreet && this.#forgotten < this.#rumors.last) dueMs = Math.min(dueMs, this.#forgetAtMs);
     const mayAck = this.#rumors.last - this.#handed <= this.#maxUnhanded;
     for (const peer of this.#peers.all()) {
       const { sent } = peer;
@@ -662,6 +663,8 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /** Handles a duplicate: the peer sent or offered a rumor that is already in the topic's log. */
   #onCopy(from: Peer, slot: number, hops: number): void {
+    // If the rumor's senders were erased already, the next pass must erase this one, too.
+    this.#forgotten = Math.min(this.#forgotten, this.#rumors.numbers[slot]! - 1);
     this.#peers.countCopy(from, slot);
     this.#noteSender(from, slot, hops, true);
   }

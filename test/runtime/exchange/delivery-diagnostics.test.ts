@@ -112,6 +112,40 @@ describe('the way of a rumor', () => {
     bob.restart();
     expect(bob.exchange.routeOf(idOf('hi'))?.at).toBe(3_600_000);
   });
+
+  test('an idle discreet node asks for the turns in which it forgets senders, and then for no more', () => {
+    const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob')];
+    bob.exchange.isDiscreet = true;
+    ann.link(bob);
+    expect(bob.turn()).toBe(Infinity);
+    ann.publish('hi', 3);
+    settle(ann, bob);
+    const arrivedMs = bob.nowMs;
+    for (let dueMs = bob.turn(); dueMs < Infinity && bob.nowMs < arrivedMs + 600_000; dueMs = bob.turn())
+      bob.nowMs += dueMs;
+    expect(bob.exchange.routeOf(idOf('hi'))?.from).toBeUndefined();
+    expect(bob.nowMs - arrivedMs).toBeLessThanOrEqual(240_000);
+  });
+
+  test('a discreet node also forgets the sender of a late duplicate', () => {
+    const [ann, bob, cat] = [new TestPeer('ann'), new TestPeer('bob'), new TestPeer('cat')];
+    const waitFiveMinutes = (): void => {
+      for (let minute = 0; minute < 5; minute += 1) {
+        bob.nowMs += 60_000;
+        bob.turn();
+      }
+    };
+    bob.exchange.isDiscreet = true;
+    ann.link(bob);
+    ann.publish('hi', 3);
+    settle(ann, bob);
+    waitFiveMinutes();
+    cat.link(bob);
+    cat.publish('hi', 3);
+    settle(cat, bob);
+    waitFiveMinutes();
+    expect(peersOf(bob, 'hi')).toEqual(['ann has 3', 'cat has 3']);
+  });
 });
 
 describe('figures of a peer', () => {
