@@ -80,7 +80,7 @@ export const TIMED_MESSAGES: MessageCodec = {
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
-  signed: (position, fields, sign) => inlineEntry(position, withShortChange(fields), sign, position.order),
+  signed: (position, fields, sign) => inlineEntry(capped(position), withShortChange(fields), sign, position.order),
 };
 
 function timedEntryOf(signed: Uint8Array): Entry | undefined {
@@ -110,11 +110,8 @@ export function entryIn(
   const author = authorOf(signed);
   if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
     return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
-  // A message with an inflated Lamport counter must not sort last for ever. So counters are capped, and messages at the
-  // cap sort by their time.
-  const counted = isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
   // A body of four fields was signed under v1, before the group's upgrade, and sorts by its time.
-  const order = body.length === 4 ? at : counted;
+  const order = body.length === 4 ? at : orderOf(count, at);
   const entry: Entry = {
     author,
     number,
@@ -126,6 +123,19 @@ export function entryIn(
     follows: undefined,
   };
   return body.length > 5 ? Object.assign(entry, messageFieldsIn(body, data)) : entry;
+}
+
+/**
+ * The sort key of a signed Lamport counter. A message with an inflated counter must not sort last for ever. So counters
+ * are capped, and messages at the cap sort by their time.
+ */
+function orderOf(count: unknown, at: number): number {
+  return isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
+}
+
+/** Gives a new message of group protocol v2 or v3 the sort key that its receivers will compute. */
+export function capped(position: Position): Position {
+  return { ...position, order: orderOf(position.order, position.at) };
 }
 
 /** Signs a message whose data are among its signed fields. */

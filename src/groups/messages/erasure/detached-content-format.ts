@@ -28,7 +28,7 @@ import {
   hasValidSignature,
   MAX_BODY_BYTES,
 } from '../../keys/group-crypto.ts';
-import { COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire.ts';
+import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire.ts';
 import type { MessageCodec } from '../wire.ts';
 import { isNamedBy } from './take-back-target-matcher.ts';
 
@@ -68,7 +68,7 @@ export const DETACHED_MESSAGES: MessageCodec = {
     const headerWith = (commitment: Uint8Array): Uint8Array =>
       sign(encodePayload(bodyOf(number, at, commitment, fields, link, order)));
     return ownEntry(
-      position,
+      capped(position),
       fields,
       link,
       isTakeBack(fields) ? headerWith(NONE) : withContent(fields.data, headerWith),
