@@ -24,8 +24,8 @@ export const RUMORS_PATH = '/~/gossip/gossip';
 export const TRUST_WIRE = '/~/gossip/trust';
 
 /**
- * The path of the gossip config (`hops`, `hear`, `tell`, `pass`). A fact on it changes the config, and `app.peek` reads
- * the config.
+ * The path of the gossip config (`hops`, `hear`, `tell`, `pass`). A fact on it changes the config. `app.peek` reads the
+ * config there, and so does an admin's watch.
  */
 export const CONFIG_PATH = '/~/gossip/config';
 

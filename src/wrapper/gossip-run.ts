@@ -2,11 +2,12 @@
  * Runs a wrapped agent that gossips among friends, from its start until it stops or restarts: translates the host's
  * events into inputs of the gossip core, and calls the inner agent's handlers. It is synchronous.
  */
-import { forget, refuse, save } from '../base/agent.ts';
+import { fact as factEffect, forget, refuse, save } from '../base/agent.ts';
 import type { Agent, Bowl, Effect, Effects, MarkedData, Path, RawRumor, ReadRumor, Sign, Wire } from '../base/agent.ts';
 import { isPeerId } from '../base/ids.ts';
 import type { PeerId, RumorId } from '../base/ids.ts';
 import {
+  CONFIG_PATH,
   GOSSIP_CONFIG_MARK,
   GOSSIP_PUBLISH_MARK,
   RUMORS_PATH,
@@ -148,6 +149,7 @@ export class GossipRun {
   watch(path: Path, bowl: Bowl): Effects {
     if (!isReserved(path)) return this.#forward(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
     const peer = bowl.src;
+    if (path === CONFIG_PATH) return bowl.admin ? factEffect([], 'config', this.config) : refuse('forbidden');
     if (path !== RUMORS_PATH) return refuse(FORBIDDEN);
     if (!this.#core.mayTell(peer)) return this.#step({ type: 'WatchAsked', peer }, bowl);
     const answers = this.#inner.onWatch?.(SOURCE_PATH, { ...innerBowl(bowl), isReturning: hasSubscribed(bowl, peer) });

@@ -7,7 +7,7 @@ import { fact, kick, leave, refuse, rest, save, wait, watch } from '../../src/ba
 import type { Effects, Emission, Sign } from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { configure, readConfig } from '../../src/wrapper/runtime-config-access.ts';
-import { ANN, BOB } from './core/names.ts';
+import { ANN, BOB, CAT } from './core/names.ts';
 import { answers, CONFIG, Echo, errorCode, GOSSIP, idOf, marks, ofType, started, wireOf, wrap } from './wrapped.ts';
 
 const BOB_IS_KNOWN = save(`/~/gossip/subscriber/${BOB}`, true);
@@ -15,7 +15,7 @@ const BOB_IS_KNOWN = save(`/~/gossip/subscriber/${BOB}`, true);
 describe('subscribers', () => {
   test('peers can watch the path for rumors if the policy allows it', async () => {
     const agent = wrap({ open: { pokes: ['say'], paths: ['/news'] } });
-    expect(agent.open).toEqual({ pokes: ['say', 'gossip-rumor', 'gossip-config'], paths: ['/news', GOSSIP] });
+    expect(agent.open).toEqual({ pokes: ['say', 'gossip-rumor', 'gossip-config'], paths: ['/news', GOSSIP, CONFIG] });
     const asked: PeerId[] = [];
     const host = await started({ onWatch: (_path, { src }) => void asked.push(src) });
     expect((await host.watch(GOSSIP, BOB)).refused).toBe('gossip-forbidden');
@@ -25,13 +25,21 @@ describe('subscribers', () => {
     expect(asked).toEqual([BOB]);
   });
 
-  test.each(['/~/gossip/source', CONFIG, `${GOSSIP}/more`, '/~/other'])(
+  test.each(['/~/gossip/source', `${CONFIG}/more`, `${GOSSIP}/more`, '/~/other'])(
     'a watch of the reserved path %s is refused',
     async (path) => {
       const host = await started({ onWatch: () => fact([], 'any', 1) }, { tell: 'anybody' });
       expect((await host.watch(path, BOB)).refused).toBe('gossip-forbidden');
     },
   );
+
+  // test/rules.md#w22
+  test('an admin can watch the config, and no other peer can, whatever the policy allows', async () => {
+    const host = await started({}, { tell: 'anybody' });
+    host.admins.add(CAT);
+    expect((await host.watch(CONFIG, BOB)).refused).toBe('forbidden');
+    expect((await host.watch(CONFIG, CAT)).effects).toMatchObject([{ mark: 'config', data: { tell: 'anybody' } }]);
+  });
 
   test('other paths go to the inner agent', async () => {
     const host = await started({ onWatch: (path) => fact([], 'any', path) });

@@ -3,8 +3,9 @@ import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
-import { CONFIG_PATH } from '../topics/serve-config-to-admins.ts';
+import { CONFIG_PATH as UNRESERVED_PATH } from '../topics/serve-config-to-admins.ts';
 
 /** How long to wait for the remote config. It equals the default of `limits.pokeTimeoutMs`. */
 const ANSWER_TIMEOUT_MS = 30_000;
@@ -16,41 +17,54 @@ export interface RemotePort {
   topicOf(agent: string): string;
 }
 
+/** The outcome of one watch of a peer's config. */
+type Answer = { readonly config: unknown } | { readonly refused: string };
+
 /**
  * Reads or changes the gossip config of an agent on another node.
  * @param change the fields to change; `undefined` only reads the config
- * @returns the config, after the change
+ * @returns the config, after the change. If the peer accepts the change but does not show its config, as an app under
+ *   release 9ff840f does, only the changed fields
  * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if this node is no admin or the agent is not
  *   running, `unreachable`, `bad-config`
  */
 export async function remoteConfig(
-  { clock, router, topicOf }: RemotePort,
+  port: RemotePort,
   peer: PeerId,
   agent: string,
   change: Readonly<Record<string, unknown>> | undefined,
 ): Promise<unknown> {
-  const topic = topicOf(agent);
-  const refused = await new Promise<string | undefined>((answer) =>
-    change === undefined ? answer(undefined) : router.poke(peer, topic, 'gossip-config', encodePayload(change), answer),
-  );
-  if (refused !== undefined) throw refusal(peer, agent, refused);
-  return new Promise((resolve, reject) => {
-    const end = (): void => {
+  const topic = port.topicOf(agent);
+  if (change !== undefined) {
+    const refused = await new Promise<string | undefined>((answer) =>
+      port.router.poke(peer, topic, GOSSIP_CONFIG_MARK, encodePayload(change), answer),
+    );
+    if (refused !== undefined) throw refusal(peer, agent, refused);
+  }
+  let answer = await read(port, peer, topic, CONFIG_PATH);
+  // The settings of `hearsay up`, and topics under release 9ff840f, are only at the unreserved path. It comes second,
+  // because an app may use that path for something else.
+  if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, UNRESERVED_PATH);
+  if ('config' in answer) return answer.config;
+  if (change !== undefined) return change;
+  throw refusal(peer, agent, answer.refused);
+}
+
+/** Watches a path of a peer's agent until its first fact. */
+function read({ clock, router }: RemotePort, peer: PeerId, topic: string, path: string): Promise<Answer> {
+  return new Promise((resolve) => {
+    const end = (answer: Answer): void => {
       cancel();
       watch.end();
+      resolve(answer);
     };
-    const fail = (reason: string | undefined): void => {
-      if (reason === undefined) return;
-      end();
-      reject(refusal(peer, agent, reason));
+    const fail = (refused: string | undefined): void => {
+      if (refused !== undefined) end({ refused });
     };
     const cancel = clock.after(ANSWER_TIMEOUT_MS, () => fail('unreachable'));
-    const watch = router.watch(peer, topic, CONFIG_PATH, {
+    const watch = router.watch(peer, topic, path, {
       acked: fail,
-      fact: (_mark, payload) => {
-        end();
-        resolve(dataIn(payload));
-      },
+      fact: (_mark, payload) => end({ config: dataIn(payload) }),
       rumors: () => undefined,
       lost: () => undefined,
       kicked: fail,

@@ -1,4 +1,7 @@
-/** Lets admins read the config of a topic from another node, for `hearsay config get --peer`. */
+/**
+ * Lets an admin whose node runs release 9ff840f read the config of a topic, for `hearsay config get --peer`. Later
+ * releases first ask at the reserved path that `withGossip` serves for every app.
+ */
 import { fact, refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Path } from '../../base/agent.ts';
 import { readConfig } from '../../wrapper/runtime-config-access.ts';

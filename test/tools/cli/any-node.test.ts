@@ -3,14 +3,19 @@ import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { createNode, defineMarks, withGossip } from '../../../src/index.ts';
-import type { NodeEvent } from '../../../src/index.ts';
+import { createNode, defineMarks, fact, withGossip } from '../../../src/index.ts';
+import type { Agent, NodeEvent } from '../../../src/index.ts';
+import { gossiper } from '../../../src/node/topics/text-line-agent.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { run } from './command.ts';
 import { directory, newDir } from './processes.ts';
 
 const marks = defineMarks({ line: z.string() });
 const LOCAL = 'ws://127.0.0.1:0';
+const OWN_FACT = fact([], 'config', { hops: 'mine' });
+const FORBIDDEN = { code: 1, output: [], errors: [expect.stringContaining('forbidden')] };
+
+type Ask = (...args: string[]) => ReturnType<typeof run>;
 
 test('the command shows and changes a node that an app started', async () => {
   const [dir, other] = [newDir(), newDir()];
@@ -43,6 +48,51 @@ test('the command shows and changes a node that an app started', async () => {
   expect((await run(['status', '-d', other])).output).toContainEqual(
     expect.stringMatching(new RegExp(`^link +${ann.id}, .* at ws://127\\.0\\.0\\.1:\\d+$`)),
   );
+});
+
+/** Starts a node with an admin and a pal that is no admin. Each `ask` runs `hearsay config` for its app `notes`. */
+async function administered(agent: Agent): Promise<AsyncDisposable & Record<'askAsAdmin' | 'askAsPal', Ask>> {
+  const [adminDir, palDir] = [newDir(), newDir()];
+  const admin = await createNode({ dir: adminDir, listen: false });
+  const pal = await createNode({ dir: palDir, listen: false });
+  const node = await createNode({ dir: newDir(), listen: LOCAL, admins: [admin.id] });
+  await node.run('notes', agent);
+  for (const other of [admin, pal]) await befriend(node, other);
+  const target = ['--peer', node.id, '--topic', 'notes'];
+  return {
+    askAsAdmin: (...args) => run(['config', ...args, '-d', adminDir, ...target]),
+    askAsPal: (...args) => run(['config', ...args, '-d', palDir, ...target]),
+    [Symbol.asyncDispose]: async () => void (await Promise.all([admin, pal, node].map((one) => one.close()))),
+  };
+}
+
+test("only an admin can read and change the config of a peer's own app", async () => {
+  // The app has a path `/config` of its own, which is not the gossip config.
+  const inner: Agent = { open: { paths: ['/config'] }, onWatch: (path) => (path === '/config' ? OWN_FACT : undefined) };
+  await using nodes = await administered(withGossip(inner, { marks, hops: 2 }));
+  expect(await nodes.askAsAdmin('set', 'hops', '3')).toEqual({ code: 0, output: ['hops 3'], errors: [] });
+  expect((await nodes.askAsAdmin('get', 'hops')).output).toEqual(['hops 3']);
+
+  await using plain = await administered(withGossip({}, { marks, hops: 2 }));
+  for (const args of [['get'], ['set', 'hops', '5']]) expect(await plain.askAsPal(...args)).toMatchObject(FORBIDDEN);
+  expect((await plain.askAsAdmin('get', 'hops')).output).toEqual(['hops 2']);
+});
+
+/** Closes the wrapper's path for the config, as in release 9ff840f. */
+function asIn9ff840f(agent: Agent): Agent {
+  return { ...agent, open: { ...agent.open, paths: agent.open!.paths!.filter((path) => path !== '/~/gossip/config') } };
+}
+
+test('an admin reads the config of `hearsay up` from a peer that runs 9ff840f', async () => {
+  await using nodes = await administered(asIn9ff840f(gossiper({ hops: 4 }, () => undefined)));
+  expect((await nodes.askAsAdmin('get', 'hops')).output).toEqual(['hops 4']);
+  expect(await nodes.askAsPal('get')).toMatchObject(FORBIDDEN);
+});
+
+test('a change succeeds at an app under 9ff840f, which lets no peer read its config', async () => {
+  await using nodes = await administered(asIn9ff840f(withGossip({}, { marks, hops: 2 })));
+  expect(await nodes.askAsAdmin('set', 'hops', '3')).toEqual({ code: 0, output: ['hops 3'], errors: [] });
+  expect(await nodes.askAsAdmin('get')).toMatchObject(FORBIDDEN);
 });
 
 test('only the owner can open the socket, and it is gone once the node has closed', async () => {
