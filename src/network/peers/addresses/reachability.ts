@@ -8,8 +8,8 @@ export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed
 /** The reachability of a node. See `HearsayNode.reach`. */
 export interface Reach {
   /**
-   * The scope from which the node can be dialled. `anybody`: everywhere. `through-friends`: everywhere, through pals
-   * that act as relays. `network`: only its own network. `nobody`: it has to dial others.
+   * The scope from which the node can be dialled. `anybody`: everywhere. `through-friends`: through pals that act as
+   * relays, from wherever those can be dialled. `network`: only its own network. `nobody`: it has to dial others.
    */
   readonly who: 'anybody' | 'through-friends' | 'network' | 'nobody';
   /** A sentence for the user that explains `who`, and says what would help. */
@@ -40,10 +40,13 @@ export function reachOf(sure: readonly string[], all: readonly string[], router:
   const addresses = sure.some((address) => networkOf(address) !== 'loopback') ? sure : all;
   const networks = addresses.filter((address) => !isRelayAddress(address)).map(networkOf);
   if (networks.includes(undefined)) return { who: 'anybody', text: 'Others can reach you from everywhere.' };
-  if (addresses.some(isRelayAddress))
+  const relays = addresses.filter(isRelayAddress).map(networkOf);
+  if (relays.length > 0)
     return {
       who: 'through-friends',
-      text: 'Others can reach you from everywhere, because a friend passes your connections on.',
+      text: relays.includes(undefined)
+        ? 'Others can reach you from everywhere, because a friend passes your connections on.'
+        : `Only people in a friend's network can reach you. ${HELP[router]}`,
     };
   if (networks.some((network) => network !== 'loopback'))
     return { who: 'network', text: `Only people in your own network can reach you. ${HELP[router]}` };
