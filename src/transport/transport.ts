@@ -116,6 +116,7 @@ export interface Transport {
    *   they are ordinary connections. A transport without relay support can ignore it.
    * @param secret 32 bytes that only this node knows, the same after each start, for a transport that needs a key of
    *   its own.
+   * @param onRefused reports a socket that was refused before it became a connection, for the node's event `refused`.
    * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`, `HEARSAY_BAD_ADDRESS`
    */
   listen(
@@ -123,6 +124,7 @@ export interface Transport {
     onConnection: (connection: Connection) => void,
     onVisitor?: (visitor: Visitor) => void,
     secret?: Uint8Array,
+    onRefused?: (reason: string, host: string) => void,
   ): Promise<Listening>;
   /**
    * Opens a connection to an address.

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { Level } from 'level';
 import { MemoryLevel } from 'memory-level';
-import { createIdentity, createNode } from '../../src/index.ts';
+import { createIdentity, createNode, wsTransport } from '../../src/index.ts';
 import type { HearsayNode, NodeEvent, NodeOptions } from '../../src/index.ts';
 import { next } from '../support/nodes.ts';
 
@@ -269,6 +269,17 @@ describe('listening', () => {
 
 describe('admission', () => {
   const refusal = (node: HearsayNode): Promise<NodeEvent> => next(node.events$, ({ type }) => type === 'refused');
+
+  test('a socket that a given wsTransport refuses is counted, and also reported to its onRefused', async () => {
+    const reasons: string[] = [];
+    const transports = [wsTransport({ onRefused: (reason) => reasons.push(reason) })];
+    const ann = await start({ listen: 'ws://127.0.0.1:0', transports });
+    const refused = refusal(ann);
+    await (await fetch(`http://${new URL(ann.addresses[0]!).host}`)).arrayBuffer();
+    expect(reasons).toEqual(['plain-http']);
+    expect(ann.metrics().refused).toBe(1);
+    expect(await refused).toMatchObject({ reason: 'plain-http', host: '127.0.0.1', count: 1 });
+  });
 
   test.each<{ name: string; ann: Partial<NodeOptions>; bob: Partial<NodeOptions> }>([
     { name: 'in another network', ann: {}, bob: { network: 'elsewhere' } },

@@ -167,10 +167,7 @@ export class NetworkLayer {
       this.#announce();
       this.#driver.dispatch({ type: 'Moved' });
     });
-    const transports = options.transports ?? [
-      wsTransport({ onRefused: (reason, host) => events.count({ type: 'refused', reason, host }) }),
-      rtcTransport(),
-    ];
+    const transports = options.transports ?? [wsTransport(), rtcTransport()];
     for (const transport of transports) transport.announced?.(config.announce);
     this.#meet = transports.find(({ meet }) => meet !== undefined)?.meet;
     this.#connections = new ConnectionManager(

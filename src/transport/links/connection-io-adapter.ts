@@ -122,7 +122,8 @@ export class ConnectionIoAdapter {
     onConnection: (socket: Connection) => void,
     onVisitor: LinksOptions['onVisitor'] = this.#options.onVisitor,
   ): Promise<Listening> {
-    return this.#transports.listen(address, onConnection, onVisitor, transportSecret(this.#options.identity));
+    const { identity, events } = this.#options;
+    return this.#transports.listen(address, onConnection, onVisitor, transportSecret(identity), events.onRefused);
   }
 
   add(id: ConnectionId, how: Pick<OpenConnection, 'dialled'> & Partial<OpenConnection>): OpenConnection {

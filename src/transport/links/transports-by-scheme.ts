@@ -23,9 +23,10 @@ export class TransportsByScheme {
     onConnection: (connection: Connection) => void,
     onVisitor: ((visitor: Visitor) => void) | undefined,
     secret: Uint8Array,
+    onRefused: (reason: string, host: string) => void,
   ): Promise<Listening> {
     const { url, scheme } = parseAddress(address);
-    return this.#serving(scheme, address).listen(url, onConnection, onVisitor, secret);
+    return this.#serving(scheme, address).listen(url, onConnection, onVisitor, secret, onRefused);
   }
 
   /**

@@ -21,7 +21,7 @@ import { firstToAnswer } from '../happy-eyeballs.ts';
 import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable } from '../transport.ts';
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
 import { SUBPROTOCOL, wsAddress } from './options.ts';
-import type { WsTransportOptions } from './options.ts';
+import type { WsRefusal, WsTransportOptions } from './options.ts';
 import { limitPendingUpgrades } from './pending-upgrades.ts';
 import { WsConnection } from './ws-connection.ts';
 
@@ -77,8 +77,13 @@ export function wsTransport(options: WsTransportOptions = {}): Transport {
   const hosts = new Set<string>();
   return {
     schemes: ['ws', 'wss'],
-    listen: async (address, onConnection, onVisitor) =>
-      listen(await loadWs(), wsAddress(address), { onConnection, onVisitor, hosts }, options),
+    listen: async (address, onConnection, onVisitor, _secret, report) => {
+      const onRefused = (reason: WsRefusal, host: string): void => {
+        report?.(reason, host);
+        options.onRefused?.(reason, host);
+      };
+      return listen(await loadWs(), wsAddress(address), { onConnection, onVisitor, hosts }, { ...options, onRefused });
+    },
     dial: async (address, signal, admits) => dialName(await loadWs(), wsAddress(address), signal, options, admits),
     announced: (addresses) => addresses.forEach((address) => hosts.add(parseAddress(address).host)),
   };
