@@ -27,6 +27,8 @@ import { changeGroup, enter, isHere, updatesOf, sendFile } from './chat-command-
 
 export interface NodeStatus {
   readonly id: PeerId;
+  /** The user's display name. A node of release 9ff840f sends none. */
+  readonly name?: string;
   readonly dir: string;
   readonly addresses: readonly string[];
   /** Text that says who can reach the node, and what would help. */
@@ -201,6 +203,7 @@ export class RequestHandler {
     const groups = new Map([...this.#port.groups()].map(([group, saved]) => [topicOf(saved), { group }]));
     return {
       id,
+      name: this.#node.name,
       dir: this.#port.dir,
       addresses,
       reach: reach.text,

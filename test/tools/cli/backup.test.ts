@@ -90,6 +90,20 @@ test('a new name is known at once where a node runs, and otherwise at its next s
   expect(await run(['name', ' ', '-d', dir])).toMatchObject({ code: 2 });
 });
 
+test('after a rename in the app, the command prints that name, and can change it back', async () => {
+  const dir = newDir();
+  const printed = async (): Promise<readonly string[]> => (await run(['name', '-d', dir])).output;
+  const ann = await start(dir, 'Ann');
+  await run(['name', 'Ann', '-d', dir]);
+  await ann.rename('Bea');
+  const whileRunning = await printed();
+  await ann.close();
+  const whileStopped = await printed();
+  await run(['name', 'Ann', '-d', dir]);
+  await using restarted = await start(dir, 'Ann');
+  expect([whileRunning, whileStopped, restarted.name]).toEqual([['Bea'], ['Bea'], 'Ann']);
+});
+
 if (existsSync('/usr/bin/script')) {
   test('in a terminal, the command ends once somebody has typed the six words', async () => {
     const [dir, next, file] = [newDir(), newDir(), join(directory, 'typed.backup')];

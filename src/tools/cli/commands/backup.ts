@@ -16,7 +16,7 @@ import { homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { formatTime } from '../chat/format-time.ts';
 import { ask, isRunning, startCommandFor } from '../control-client.ts';
-import { saveName, readName } from '../display-name.ts';
+import { changeName, currentName, saveName, readName } from '../display-name.ts';
 import { writeNewFile } from '../create-private-file.ts';
 import { line, note, print, printable } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
@@ -75,11 +75,10 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
     .argument('[name]', 'your new name')
     .addOption(homeDirOption())
     .action(async (name: string | undefined, { dir }: CommonOptions) => {
-      if (name === undefined) return line(terminal, await readName(dir));
+      if (name === undefined) return line(terminal, await currentName(dir));
       expectPersonName(name);
       await idOf(dir);
-      if (await isRunning(dir)) await ask(dir, { do: 'rename', name });
-      await saveName(dir, name);
+      await changeName(dir, name);
       note(terminal, `Your friends now call you ${name}.`);
     });
 }
