@@ -22,7 +22,10 @@ const LINK = /* @__PURE__ */ new RegExp(
 );
 
 export interface FoundLink {
-  /** The invite link's format version, or 0 if the link is cut off before its parameter `i`. */
+  /**
+   * The invite link's format version, or 0 if the link is cut off before its query parameter `i`, which holds the
+   * signed invite.
+   */
   readonly version: number;
   /**
    * The texts that may be the signed invite (the link's query parameter `i`), shortest first. There are several because
@@ -44,8 +47,8 @@ export function findLinks(pasted: unknown): readonly FoundLink[] {
 
 function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
-  // The signed invite is the last query parameter of a supported link, so a word that runs into an `&` is not part of
-  // it.
+  // In a supported link, the signed invite is the last query parameter, so no `&` follows it. If the matched text ends
+  // at an `&`, its last word belongs to something else, and is dropped.
   if (parameter === '&') words.pop();
   return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }

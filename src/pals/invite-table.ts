@@ -27,11 +27,15 @@ export interface SavedInvite {
   readonly people: number;
   /** The peers that have redeemed the invite. Each may redeem it again, in case the first attempt failed. */
   readonly by: readonly PeerId[];
-  /** The peers that have redeemed the invite more than once. */
+  /**
+   * The peers that have redeemed the invite more than once. A group uses this list to tell a newcomer from a device
+   * that the invite may already have admitted, and that may have been removed since.
+   */
   readonly again?: readonly PeerId[] | undefined;
   /**
-   * Prefixes of the ids of the group's grants that removals had ended when the invite was made. The invite readmits no
-   * device that was removed later. Absent in invites of earlier releases and of group protocol v1.
+   * For an invite to a group: the removals that had already happened when the invite was made, each as a prefix of the
+   * id of the grant that it ended. A device whose removal is not listed was removed later, and the invite does not
+   * readmit it. Absent in invites of earlier releases and of group protocol v1.
    */
   readonly expelled?: readonly string[] | undefined;
 }

@@ -48,7 +48,10 @@ export type PalsCommand =
   | { readonly type: 'unfriend'; readonly devices: readonly PeerId[] }
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
-  /** Revokes or invalidates invites. See `endInvites` in invite-table.ts. */
+  /**
+   * Ends the invites that match `which`. They are deleted, unless `isLeft` says that this node has left their group:
+   * then they stay saved, so that a redeemer can be told why the invite no longer works.
+   */
   | { readonly type: 'end'; readonly which: InviteFilter; readonly isLeft: boolean }
   | { readonly type: 'redeem' | 'redeem-as-guest'; readonly peer: PeerId; readonly token: Uint8Array };
 
@@ -66,8 +69,9 @@ const hello = z.object({
 }) satisfies z.ZodMiniType<Hello, unknown>;
 const redeem = z.object({ token });
 /**
- * Checks only that the invites, which come from this process, are an object. `z.record` is avoided, since no other
- * schema in the browser bundle needs it, and it costs 0.7 KB with gzip.
+ * The schema of the invites in a command to save them. The command comes from this process, so the schema checks only
+ * for an object. Zod's `z.record` is avoided, since no other schema in the browser bundle needs it, and it costs 0.7 KB
+ * with gzip.
  */
 const invites = z.custom<Record<string, SavedInvite>>((value) => typeof value === 'object' && value !== null);
 const command = z.discriminatedUnion('type', [

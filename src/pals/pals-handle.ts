@@ -125,7 +125,8 @@ export class PalsHandle {
    * Blocks a person with all devices, in all apps under `withGossip` and all topics of your devices. The node exchanges
    * no gossip with them, whatever `hear` and `tell` say, and neither delivers nor forwards their signed messages.
    * Friendship and groups stay as they are. Resolves once that is saved.
-   * @param peer any of a friend's devices, or `heard.person`. Of a stranger, only this device is blocked
+   * @param peer any of a friend's devices, or the `person` of a message that you received. If the peer is a stranger,
+   *   only that one device is blocked
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_REFUSED` for a device of your own, `HEARSAY_OVERLOADED` past
    *   10,000 blocked devices
    */

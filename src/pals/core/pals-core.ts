@@ -146,7 +146,10 @@ export class PalsCore {
     if (hasAddedUs(before) || before.lists !== null) this.#notify('reset', peer);
   }
 
-  /** Sends a new `hey` to a peer that has lost its data, if this node has added it. A dropped peer needs no `bye`. */
+  /**
+   * Tells a peer that has lost its data again that this node has added it, with a new `hey`. If this node has dropped
+   * the peer, no `bye` is sent, since the peer no longer remembers the friendship.
+   */
   #resendAfterReset(peer: PeerId): void {
     const { lists, mine } = this.#table.of(peer);
     if (lists === null) this.#compareHeld(peer, null);
@@ -167,7 +170,8 @@ export class PalsCore {
       return this.#gesture(peer, lists === null ? 'bye' : 'hey', held);
     }
     if (mine === null) return;
-    // The peer is up to date if it has this node's last `hey` or `bye`. A peer that has neither needs no `bye`.
+    // The peer is up to date if it has this node's last `hey` or `bye`. It is also up to date if it has no message from
+    // this node at all and the last one was a `bye`, since it then knows of no friendship to end.
     if (held === mine.seq || (held === null && mine.kind === 'bye')) return this.#acknowledged(peer);
     if (mine.acked) this.#table.put(peer, { ...record, receipt: null, mine: { ...mine, acked: false } });
     this.#sendMine(peer);
@@ -270,8 +274,8 @@ export class PalsCore {
   }
 
   /**
-   * Whether the table has room for a record of `peer`. If the table is full, evicts the least recently active peer with
-   * no friendship in either direction.
+   * Whether the table of pals has room for a record of `peer`. If the table is full, evicts the least recently active
+   * peer with no friendship in either direction.
    * @param bound the number of people at which the table counts as full
    */
   #makeRoom(peer: PeerId, bound: number): boolean {
