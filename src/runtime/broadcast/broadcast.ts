@@ -37,7 +37,7 @@ export interface BroadcastPort {
    * @returns a function that leaves the overlay
    */
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
-  /** Tells the topic's overlay that this node can join it through this peer. See {@link Broadcast.seek}. */
+  /** Asks the peer to become a neighbour in the topic's HyParView overlay, and dials it if needed. */
   seek(peer: PeerId): void;
   /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
   scheduleTurn(): void;
@@ -137,8 +137,8 @@ export class Broadcast {
   }
 
   /**
-   * Asks a peer to become a neighbour in the overlay, and dials it if needed. A connected peer that does not have the
-   * topic open asks in turn when it opens it.
+   * Asks a peer to become a neighbour in the overlay, and dials it if needed. If the peer is connected but has not
+   * opened the topic yet, it makes the same request to this node once it opens the topic.
    */
   seek(peer: PeerId): void {
     if (!this.#isClosed && !this.#subscribers.has(peer)) this.#port.seek(peer);
@@ -228,7 +228,8 @@ export class Broadcast {
 
   /** Handles a peer's unicast message. */
   poked(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
-    // A link delivers in order: a poke must not overtake rumors that wait for pre-verification.
+    // Preserve the link's order: first deliver the earlier broadcast messages, which may still be queued while their
+    // signatures are verified asynchronously.
     this.#verifying.flush();
     this.#events.receivedUnicast(from, mark, payload, answer);
   }
@@ -287,7 +288,8 @@ export class Broadcast {
   }
 
   /**
-   * Delivers the messages of a peer's frame, at once or after their signatures were pre-verified asynchronously.
+   * Delivers the messages of a peer's frame, at once or, on platforms that verify signatures faster asynchronously,
+   * once that verification has finished.
    * @throws RangeError for a frame that violates the wire protocol
    */
   #receiveFrame(peer: PeerId, frame: Uint8Array): void {
@@ -302,7 +304,8 @@ export class Broadcast {
   }
 
   /**
-   * Parses the messages in a frame, so that their signatures can be pre-verified.
+   * Parses the messages in a frame, so that their signatures can be verified asynchronously before the frame is
+   * delivered.
    * @throws RangeError for a malformed frame, so that the link is closed before the frame is queued
    */
   #rumorsIn(frame: Uint8Array): readonly BroadcastMessage[] {

@@ -24,7 +24,7 @@ export interface DurableValuesPort {
 export interface DurableValuesEvents {
   /** The values were reloaded from disk, so uncommitted changes are gone. */
   reloaded(cause: Error): void;
-  /** The values cannot be reloaded, and no further attempt follows. */
+  /** Called if the saved values cannot be reloaded from disk after a failed write. No further attempt follows. */
   gaveUp(error: HearsayError): void;
 }
 

@@ -82,14 +82,17 @@ interface Message {
   /** The hops left at the peers that receive the message from this node; -1 if it is not forwarded. */
   readonly hops: number;
   readonly isOurs: boolean;
-  /** The message's author, if it is a neighbour: only an author sends a message without offering it first. */
+  /**
+   * The message's author, if it is a neighbour. A neighbour that sends a message without offering it first is taken to
+   * be its author, since all other nodes begin with an Offer.
+   */
   readonly author: PeerId | undefined;
   /** The peers that have the message or were offered it, and so need no further Offer. */
   readonly at: Set<PeerId>;
   /**
-   * Only for this node's own messages: the neighbours that confirmed the message with a Receipt that they sent at once,
-   * as they do in a quiet topic. Once all have, this node tells them so in a Delivered record, and they need not offer
-   * the message to each other.
+   * For a message that this node published: the neighbours that confirmed it with an immediate Receipt, as they do when
+   * the topic has little traffic. Once all have confirmed it, this node lists them in a Delivered record to each, so
+   * that they need not offer the message to each other.
    */
   confirmed?: Set<PeerId>;
 }
@@ -121,8 +124,8 @@ class Neighbour {
   /** The time by which the delayed Offers in {@link queue} must be sent. */
   queueDueMs: number = Infinity;
   /**
-   * This node has told the peer that it needs no acknowledgements, by an Ack with the flag {@link NO_ACKS} on its
-   * current subscription.
+   * The peer knows that this node does not need its messages acknowledged: during the current subscription, this node
+   * has sent the peer an Ack with the flag {@link NO_ACKS}, which says so.
    */
   knowsNoAcks = false;
   /**
@@ -157,9 +160,9 @@ class Neighbour {
 /** Message ids retained for deduplication (our choice). */
 const MAX_MESSAGES = 8_192;
 /**
- * Encoded messages retained to answer Wants, and to send once a full link has room again: the newest 256, and up to
- * {@link MAX_QUEUED} while they fit into 1 MiB together, so that a burst of small messages survives forwarding (our
- * choice).
+ * Encoded messages stay in memory to answer Wants, and to be sent once a full link has room again. The newest 256
+ * always stay. More may stay, up to {@link MAX_QUEUED}, while all fit into 1 MiB, so that a burst of small messages is
+ * not evicted before it is forwarded (our choice).
  */
 const MAX_RECORDS = 256;
 const MAX_RECORD_BYTES: number = 1_024 * 1_024;

@@ -75,7 +75,7 @@ export class SavedValuesView implements ReadonlyMap<string, unknown> {
     for (const [key, value] of this) visit(value, key, this);
   }
 
-  /** Applies changes without checking the quota, so call {@link check} first. */
+  /** Applies changes without checking the size limit of the saved keys and values, so call {@link check} first. */
   apply(changes: readonly ValueChange[]): void {
     for (const { key, value } of changes) {
       this.#size += sizeOf(key, value) - sizeOf(key, this.#bytes.get(key));

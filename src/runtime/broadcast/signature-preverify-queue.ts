@@ -1,7 +1,7 @@
 /**
- * A bounded FIFO queue of received frames that wait for the asynchronous pre-verification of their signatures.
- * Pre-verification only saves time, so a frame may be delivered before it has finished, but never out of order. I/O
- * adapter.
+ * A bounded FIFO queue of received frames that wait while WebCrypto verifies their signatures asynchronously. This
+ * pre-verification only fills a cache, which speeds up the synchronous verification on delivery. So a frame may be
+ * delivered before its pre-verification has finished, but never out of order. I/O adapter.
  */
 
 /**
@@ -22,8 +22,8 @@ export class SignaturePreverifyQueue {
   #bytes = 0;
 
   /**
-   * Calls `deliver` once, after the frames before it.
-   * @param preverify starts the pre-verification, and returns `undefined` if the frame has nothing to verify
+   * Queues a received frame. `deliver` is called once, after all earlier frames have been delivered.
+   * @param preverify starts verifying the frame's signatures asynchronously, and returns `undefined` if it has none
    */
   add(bytes: number, preverify: () => Promise<unknown> | undefined, deliver: () => void): void {
     const frame = { bytes, deliver, isReady: false };
@@ -39,7 +39,9 @@ export class SignaturePreverifyQueue {
     else verified.then(ready, ready);
   }
 
-  /** Delivers all queued frames now, in order, without waiting for their pre-verification. */
+  /**
+   * Delivers all queued frames now, in order, without waiting for the asynchronous verification of their signatures.
+   */
   flush(): void {
     while (this.#waiting.length > 0) this.#deliverNext();
   }

@@ -19,8 +19,9 @@ export interface Checkpoint {
   /** The number of the newest rumor that arrived while the topic was not open to everybody: `RumorLog.privateTo`. */
   readonly privateTo: number;
   /**
-   * The number of peer indexes (columns of the rumor table) that were in use. The table names each rumor's sender by
-   * such an index, so recovery has to check only that many for senders that it no longer knows.
+   * The number of peer indexes (columns of the rumor table) that were in use. The table records each rumor's sender as
+   * such an index. Recovery anonymises the senders whose index no longer belongs to a known peer, and has to check only
+   * the indexes below this number.
    */
   readonly columns: number;
   /**

@@ -65,7 +65,10 @@ export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
 
 type PeerState = Omit<PeerExplanation, 'peer'>;
 
-/** The state of a peer that has the rumor, or was sent it; `undefined` for any other peer. */
+/**
+ * Reports how far a rumor's delivery to one peer has got. `had`: the peer sent or offered the rumor to this node.
+ * `has`: the rumor is on the peer's disk. `sent`: it is in flight. `undefined` if none of these applies.
+ */
 function stateAt(
   { column, restoredTo, since }: Peer,
   slot: number,
@@ -75,7 +78,8 @@ function stateAt(
   const hops = told === 0 ? {} : { hops: told - 1 };
   if (rumors.isReceivedFrom(slot, column) || rumors.source[slot] === column + 1) return { state: 'had', ...hops };
   if (told > 0) return { state: rumors.isSettled(slot, column) ? 'has' : 'sent', ...hops };
-  // The journal does not record which peer had which rumor before a restart. So infer it from the peer's saved cursor.
+  // The journal does not record which peer had which rumor before a restart. So infer it: the peer has the rumor if the
+  // rumor could be forwarded, and lies between the start of the peer's subscription and its saved cursor.
   const number = rumors.numbers[slot]!;
   return number > since && number <= restoredTo && rumors.reach[slot]! > 0 && rumors.hold[slot] === Hold.none
     ? { state: 'has' }

@@ -1,8 +1,9 @@
 /**
  * Detects free riders: neighbours that forward almost nothing, so that the overlay can replace one of them.
  *
- * A correct neighbour forwards nothing either, if it always receives rumors from this node first. So free riders are
- * reported only while few other neighbours contribute, and at most once a minute. Sans-I/O.
+ * A correct neighbour can look like a free rider: if it always receives rumors from this node first, it has nothing to
+ * send back. So free riders are reported only while few other neighbours contribute, and at most once a minute.
+ * Sans-I/O.
  */
 
 const CHECK_INTERVAL_MS = 60_000;

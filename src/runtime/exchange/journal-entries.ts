@@ -43,8 +43,8 @@ const IS_CHECKPOINT = 0x40;
 /** The first two bytes of a part (one turn's journal entries) that begins with a checkpoint, little-endian. */
 export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
 /**
- * The size of a journal entry that holds a rumor number or a pal's cursor, without the arrival time or the peer id that
- * follows.
+ * The size of the fixed beginning of two kinds of journal entry: one that states the next rumor's number, followed by
+ * its arrival time, and one that saves a pal's cursor, followed by the pal's peer id.
  */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;

@@ -22,7 +22,7 @@ const SAVE_CURSOR_AT = 64;
 
 /** A rumor with which the app greets one new subscriber. It need not be in the topic's log. */
 export interface FirstAnswer {
-  /** The rumor in the record layout of wire.ts. */
+  /** The encoded rumor, as a Rumor record of a frame (rumor-frame-format.ts). */
   readonly record: Uint8Array;
   readonly hops: number;
 }
@@ -80,8 +80,9 @@ export class Peer {
   sent = 0;
   acked = 0;
   /**
-   * A ring indexed by sequence number: the number of each unacknowledged rumor. The parallel ring `#told` has the hop
-   * count with which each was sent, plus 1.
+   * A ring buffer of the Rumors and Offers that the peer has not acknowledged yet, indexed by their sequence numbers in
+   * the subscription. It holds each rumor's number in the topic's log. The parallel ring `#told` has the hop count with
+   * which each was sent, plus 1.
    */
   #numbers = new Float64Array(INITIAL_RING_SIZE);
   #told = new Uint8Array(INITIAL_RING_SIZE);
@@ -122,7 +123,8 @@ export class Peer {
   #urgentTo = 0;
   /**
    * The peer's offers of rumors that this node is still missing. `#openSequences` has the sequence number of each. The
-   * cumulative Ack stops before the first of them, since the peer does not serve an acknowledged Offer.
+   * cumulative Ack stops before the first of them, since the peer does not answer a Want for a rumor once its Offer is
+   * acknowledged.
    */
   readonly #open: OpenOffer[] = [];
   readonly #openSequences: number[] = [];
@@ -157,8 +159,9 @@ export class Peer {
   }
 
   /**
-   * Rewinds the peer's cursor to send a rumor again, because proxy passing no longer delays it, or because a duplicate
-   * raised its remaining hops. The journal records raised hops too, so recovery repeats the rewind.
+   * Rewinds the peer's cursor to just before a rumor that the cursor has passed, but that must now be sent. This
+   * happens when the rumor's forwarding delay (proxy passing) ends, or when a duplicate raises its remaining hops. The
+   * journal records raised hops too, so recovery repeats the rewind.
    */
   goBack(number: number): void {
     this.next = Math.min(this.next, number);
@@ -205,7 +208,7 @@ export class Peer {
 
   /**
    * Retains a rumor with which the app greets this new subscriber alone, so that a Want for it can be answered. Call
-   * this just before the rumor's Offer takes its sequence number.
+   * this just before {@link addInFlight} gives the rumor's Offer a sequence number.
    */
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);

@@ -17,7 +17,10 @@ import { HALF_ID_BYTES } from '../../base/ids.ts';
 
 /** Record kind: a rumor. Without a body, it says that the sender no longer has the rumor. */
 export const RUMOR = 1;
-/** Record kind: the sender has this rumor. If the receiver has it too, the Offer may give it more hops. */
+/**
+ * Record kind: announces that the sender has a rumor, and with how many hops left. If the receiver already has the
+ * rumor with fewer hops, it raises its own count.
+ */
 export const OFFER = 2;
 /** Record kind: the count of rumors that the receiver missed and the sender no longer has. */
 export const LOST = 3;

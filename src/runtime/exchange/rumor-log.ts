@@ -27,23 +27,29 @@ export interface LogPort {
   /** The rumor in this slot of the rumor table is about to be evicted. */
   dropped(slot: number): void;
   /**
-   * Reads an encoded rumor that is not cached in RAM from the journal. Answer with {@link RumorLog.loaded}, at once or
-   * later.
+   * Reads from the journal an encoded rumor that is not cached in RAM. The implementation must pass the result to
+   * {@link RumorLog.loaded}, at once or later.
    */
   load(number: number, position: number, bytes: number): void;
   /** Whether the disk must hide who sent a rumor, and its exact arrival time. */
   isDiscreet(): boolean;
-  /** Anonymises a rumor's sender (`RumorTable.source`): `FRIEND` for this node or a pal, else `STRANGER`. */
+  /**
+   * Anonymises a rumor's sender: replaces its peer index (`RumorTable.source`) with the placeholder `FRIEND` for this
+   * node or a pal, and with `STRANGER` for any other peer.
+   */
   kindOf(source: number): number;
 }
 
-/** One write to the journal. */
+/** A batch of this topic's entries that is being written to the journal. */
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  /** The byte offset of this write's first entry, counted over all entries that {@link JournalEntries} has encoded. */
+  /**
+   * The position of the first entry in this write to the journal: the total size in bytes of the entries that
+   * {@link JournalEntries} encoded before it.
+   */
   readonly from: number;
   readonly numbers: readonly number[];
-  /** The number of the newest rumor that the write covers. */
+  /** The number of the newest rumor that is on disk once this write to the journal completes. */
   readonly last: number;
 }
 
@@ -71,8 +77,9 @@ export class RumorLog<Rumor> {
   /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
   sinceCheckpoint = 0;
   /**
-   * The rumor table stores each rumor's sender as a peer index (a column). All indexes in recovered rumors are below
-   * this bound, so the end of recovery has to check only that many for peers that are no longer known.
+   * The rumor table stores each rumor's sender as a peer index (a column), and all indexes in recovered rumors are
+   * below this bound. Recovery ends by anonymising the senders whose index no longer belongs to a known peer, and has
+   * to check only the indexes below the bound.
    */
   restoredColumns = 0;
   /** The bytes of this topic's entries in the journal: those that recovery read or skipped, and those written since. */
@@ -90,8 +97,9 @@ export class RumorLog<Rumor> {
   #write: Write | undefined;
   #hasFailed = false;
   /**
-   * The next rumor must be preceded in the journal by a Number entry, which states its number. The first rumor of each
-   * write always is, since earlier writes may be truncated.
+   * Whether the journal needs an entry that states the next rumor's number in the topic's log. Without one, recovery
+   * counts on from the previous rumor. Each write has such an entry before its first rumor, since earlier writes may be
+   * truncated.
    */
   #isNumberDue = true;
   #second = 0;
@@ -289,8 +297,8 @@ export class RumorLog<Rumor> {
     if (offset === checkpoint.offset) return true;
     for (let slot = 0; slot < rumors.capacity; slot += 1)
       if (!isWithin(spans, rumors.positions[slot]!)) rumors.drop(slot);
-    // Force a new checkpoint, so that later recoveries need not scan the table again for rumors that the journal has
-    // lost.
+    // The loaded checkpoint listed rumors that the journal no longer has. Force a new one, so that later recoveries
+    // need not search the table for those rumors again.
     this.sinceCheckpoint = Infinity;
     return true;
   }

@@ -52,16 +52,19 @@ export type Tracer = (
 ) => void;
 
 /**
- * A missed rumor is offered first, since another peer may have sent it meanwhile. Below this size it is sent in full,
- * because an Offer costs as much.
+ * A subscriber that is catching up on older rumors gets an Offer for each, since another peer may have sent it the
+ * rumor meanwhile. A rumor below this size is sent in full anyway, because an Offer would cost as much.
  */
 const TINY_BYTES = 64;
 
-/** On a public topic, a new subscriber also receives the rumors of this recent period (our choice). */
+/**
+ * On a topic that anybody may subscribe to, a new subscriber also receives the rumors of this recent period (our
+ * choice).
+ */
 const RECENT_SECONDS = 600;
 /**
- * Bounds on the recent rumors that a new subscriber of a public topic catches up on (our choice), so that a peer which
- * subscribes over and over costs little.
+ * On a topic that anybody may subscribe to, a new subscriber also receives recent rumors. These bounds on their count
+ * and size keep it cheap to serve a peer that subscribes over and over (our choice).
  */
 const MAX_RECENT = 256;
 const MAX_RECENT_BYTES: number = 256 * 1024;
@@ -79,13 +82,14 @@ export class RumorSender {
   /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
   /**
-   * No rumor with a higher number has left this node yet. This is the newest rumor that was on disk in the last
-   * completed turn in which this node sent to any subscriber.
+   * The highest log number that a rumor which has left this node can have. It is the number of the newest rumor that
+   * was on disk at the end of the last turn in which any subscriber was served.
    */
   #known = 0;
   /**
-   * The next value of `#known`, the highest rumor number that may have left this node. `#known` is updated only at the
-   * end of the turn, so that a rumor counts as unsent for all subscribers of that turn, and not just for the first.
+   * The value that `#known`, the highest rumor number that may have left this node, takes at the end of this turn.
+   * Updating it earlier would make a new rumor look already sent after the turn's first subscriber, and the other
+   * subscribers might get only an Offer.
    */
   #knownNow = 0;
   readonly #log: RumorLog<unknown>;
@@ -107,7 +111,7 @@ export class RumorSender {
 
   /**
    * Starts sending to a new subscriber.
-   * @param greetedTo the subscriber receives at least the rumors after this number
+   * @param greetedTo the subscriber receives at least the rumors whose number in the topic's log is higher than this
    */
   start(to: Peer, nowMs: number, greetedTo: number): void {
     if (!to.isSubscriber && !to.isDurable) to.since = to.cursor = Math.min(greetedTo, this.#beforeRecent(nowMs));

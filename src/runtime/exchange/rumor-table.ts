@@ -8,8 +8,9 @@
  * slots.
  *
  * The hop limit appears in three forms. `reach` is the hops left at this node. `hops` in a frame are those left at the
- * receiver: `reach - 1`. `told` is the reach that a peer knows of, plus 1, and 0 if it is missing the rumor. So sending
- * a rumor sets the peer's `told` to `reach`, and receiving one with `hops` sets the sender's to `hops + 2`. Sans-I/O.
+ * receiver: `reach - 1`. `told`, stored for each peer, is the hops left at that peer plus 1, or 0 if the peer is
+ * missing the rumor. So sending a rumor sets the peer's `told` to `reach`, and receiving one with `hops` sets the
+ * sender's to `hops + 2`. Sans-I/O.
  */
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 
@@ -58,8 +59,8 @@ export class RumorTable<Rumor> {
   /** The number of the newest rumor that the app refused; 0 if there is none. */
   lastRefused = 0;
   /**
-   * A lower bound on the log numbers of the rumors that were recovered from the journal, so that the end of recovery
-   * ({@link restored}) need not scan every slot.
+   * No rumor that was recovered from the journal has a lower number than this. {@link restored} starts here when it
+   * searches for old rumors that were retained for pals, and so need not scan every slot.
    */
   lowest: number = Infinity;
   /** The number of slots: a power of two. */
@@ -215,8 +216,8 @@ export class RumorTable<Rumor> {
    */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // The list of retained rumors is ascending, and a rumor can be retained again on each lap of the ring buffer. If
-    // its number is not above the list's last one, it is listed already.
+    // Add the older rumor to the ascending list of rumors that are spared from eviction. A rumor can be spared again on
+    // each lap of the ring buffer, so if its number is not above the list's last one, it is listed already.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }

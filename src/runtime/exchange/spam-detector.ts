@@ -94,9 +94,9 @@ export class SpamDetector {
     const oldest = Math.max(0, rumors.last - LOOK_BACK);
     if (rumors.lastRefused <= oldest) return false;
     /**
-     * The refused rumors that count against the peer being checked: the app refused them, and no other peer sent them.
-     * Two counters cover the remaining refused rumors: `common` those that both this peer and another sent, and
-     * `others` those that at least two other peers sent.
+     * Three tallies of the rumors that the app refused. `refused` has those that only the peer being checked sent,
+     * which count against it. `common` counts those that both this peer and another sent, and `others` those that at
+     * least two other peers sent.
      */
     const refused = new Set<number>();
     let [useful, common, others] = [0, 0, 0];
@@ -111,8 +111,8 @@ export class SpamDetector {
       const senders = this.#otherSenders(peer, slot, number);
       if (senders > 1) others += 1;
       if (hasIt && senders > 0) common += 1;
-      // No other known peer sent this refused rumor. It still counts against this peer only if this peer is recorded as
-      // its first sender, since a different first sender would be a peer that has been forgotten since.
+      // The app refused this rumor, and no other known peer sent it. It counts against this peer only if this peer was
+      // its first sender. Otherwise another peer did send it, and that peer has been forgotten since.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }
     this.#isOutdated ||= common >= COMMON;

@@ -128,7 +128,10 @@ export class TopicPeers {
     for (const peer of this.all()) if (this.#lacks(peer, slot)) peer.lost += 1;
   }
 
-  /** Counts a duplicate from the peer, once for each rumor. */
+  /**
+   * Updates the peer's traffic counters after it sent or offered a rumor that this node already has. Each rumor counts
+   * at most once for each peer.
+   */
   countCopy(from: Peer, slot: number): void {
     if (this.#rumors.isReceivedFrom(slot, from.column)) return;
     from.copies += 1;

@@ -26,7 +26,10 @@ export interface Wanted {
   readonly key: string;
   readonly id: Uint8Array;
   readonly bytes: number;
-  /** The offers in arrival order. The peers before index `next` were sent a Want. */
+  /**
+   * The peers that offered the missing rumor, in the order of their Offers. The field `next` is the index of the first
+   * one that has not been sent a Want yet.
+   */
   readonly offers: { readonly from: Peer; hops: number }[];
   next: number;
   untilMs: number;

@@ -52,7 +52,8 @@ export class BroadcastRegistry {
 
   /**
    * Loads the values saved under `name`, and opens the broadcast of that name.
-   * @param isWanted asked once loading is done, because the broadcast may have been stopped meanwhile
+   * @param isWanted whether the broadcast should still be opened. It is called once the values are loaded, because the
+   *   broadcast may have been stopped meanwhile
    */
   async open(
     name: string,

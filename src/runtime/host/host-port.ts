@@ -13,7 +13,7 @@ export interface PalsLookup {
   isPal(peer: PeerId): boolean;
   /** Whether the user added this peer, or the peer added the user. */
   isNear(peer: PeerId): boolean;
-  /** Contains every peer for which {@link isNear} holds, and perhaps others. */
+  /** Its keys include every peer that the user added or that added the user, and perhaps other peers. */
   readonly known: ReadonlyMap<PeerId, unknown>;
 }
 

@@ -92,8 +92,9 @@ export class Host {
 
   /**
    * Starts an agent. Resolves once its first event is committed.
-   * @throws HearsayError `HEARSAY_BAD_CONFIG` for a bad name or `open`, `HEARSAY_ALREADY_RUNNING`,
-   *   `HEARSAY_AGENT_FAILED` if `onInit` or `onLoad` threw, `HEARSAY_CLOSED` if it was stopped meanwhile
+   * @throws HearsayError `HEARSAY_BAD_CONFIG` for a bad name or a bad access list (the agent's field `open`),
+   *   `HEARSAY_ALREADY_RUNNING`, `HEARSAY_AGENT_FAILED` if `onInit` or `onLoad` threw, `HEARSAY_CLOSED` if it was
+   *   stopped meanwhile
    */
   async run(name: string, agent: Agent): Promise<void> {
     expect(isName(name), 'name', 'to be a string of 1 to 64 bytes', name);
@@ -411,7 +412,10 @@ export class Host {
     });
   }
 
-  /** Watches an agent on another node. A watch of rumors also registers the subscription with the exchange. */
+  /**
+   * Watches an agent on another node. If the watched path is the one that carries rumors, the subscription is also
+   * registered with the watching agent's exchange.
+   */
   #watchPeer(
     from: HostedAgent,
     name: WatchName,
@@ -486,7 +490,7 @@ export class Host {
     const running = this.#running.get(name);
     if (running === undefined) return answer('no-such-agent');
     this.#enqueueWatch(running, subscriber, (refused, error) => {
-      // The watcher left, or the agent kicked it, before the answer.
+      // The subscriber left, or was kicked, before the agent's answer to its watch was committed, so it gets no answer.
       if (subscriber.ended) return;
       answer(refused, error);
       if (refused === undefined) subscriber.open();

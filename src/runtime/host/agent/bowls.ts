@@ -33,7 +33,10 @@ export class Bowls {
   readonly #seen: Bowl['seen'];
   readonly #tellers: Bowl['tellers'];
   readonly #sign: Bowl['sign'];
-  /** The bowl for `readRumor`. A frame can hold hundreds of rumors, so all rumors of a turn share one bowl. */
+  /**
+   * The bowl that is passed to the agent's `readRumor`, which validates each received rumor. A frame can hold hundreds
+   * of rumors, so all rumors of a turn share one bowl.
+   */
   #reading: Bowl | undefined;
 
   constructor(

@@ -7,7 +7,7 @@ import type { Clock } from '../../../base/clock.ts';
 /** Callbacks for a pause that does not end normally. `late` is called on timeout. */
 export interface PauseEnd {
   late(): void;
-  /** The agent stopped or restarted during the pause. */
+  /** Called if the agent stops or restarts while its event queue is paused. */
   abandoned(why: Error): void;
 }
 

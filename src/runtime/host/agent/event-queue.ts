@@ -32,7 +32,7 @@ export class EventQueue {
     return false;
   }
 
-  /** Appends without checking the bounds, so call {@link admits} first. */
+  /** Appends an event without checking the queue's size limits, so call {@link admits} first. */
   push(event: AgentInput): void {
     this.#bytes += bytesOf(event);
     this.#events.push(event);

@@ -34,8 +34,9 @@ type PublishedReport = Extract<Report, { type: 'published' }>;
 /** The most rumors in one topic's log (our choice). */
 const MAX_RUMORS = 16_384;
 /**
- * For a replicated object, the most rumors that may wait for the agent before this node stops acknowledging. Each peer
- * can then still send one flow-control window of rumors, and the topic's log has room for seven such windows.
+ * Backpressure for an object under `withGossip`, which must miss no rumor: while more rumors than this wait for the
+ * agent, this node sends no Acks. Each peer can still fill its flow-control window, and the remaining seven eighths of
+ * the topic's log have room for the windows of seven peers.
  */
 const MAX_UNHANDED: number = MAX_RUMORS / 8;
 /** The most bytes of a log's rumors that are cached in RAM (our choice). Older rumors are read from disk. */
@@ -136,7 +137,10 @@ export class AgentRumors {
     this.#port.scheduleTurn();
   }
 
-  /** The agent restarts after a failed commit. No rumors are served until {@link started}. */
+  /**
+   * Notes that the agent is restarting after a failed commit. Until {@link started}, no rumors are sent to peers or
+   * handed to the agent.
+   */
   restarted(): void {
     this.#isReady = false;
   }
@@ -148,7 +152,7 @@ export class AgentRumors {
     this.#exchange.rewind(this.#savedHanded);
   }
 
-  /** Saves the agent's cursor again after the store has lost its contents. */
+  /** Saves the agent's cursor in the topic's log again after the database was wiped, as a browser may do. */
   emptied(): void {
     this.#savedHanded = -1;
     this.#port.scheduleTurn();
@@ -156,7 +160,8 @@ export class AgentRumors {
 
   stop(): void {
     this.#isReady = false;
-    // Stop the timer first, or a write that fails now would be retried for ever, and keep the process alive.
+    // Stop the retry timer before the final write below. Otherwise, if that write failed, it would be retried for ever,
+    // and keep the process alive.
     this.#alarm.stop();
     if (this.#checkpoint(CHECKPOINT_AT_REST)) this.write();
     for (const { done } of this.#barriers.splice(0)) done();
@@ -391,7 +396,8 @@ export class AgentRumors {
     const { name } = this.#port.runner;
     if (rumors.length > 0) {
       // Before the journal is truncated, rumors that are still needed are copied to its end. If none is left to copy,
-      // this write holds the last copies, unless it retries a failed write: a retry only repeats the earlier entries.
+      // the last copies are in the entries about to be written. The exception is the retry of a failed write, which
+      // only repeats the entries of that write.
       if (this.#copyForward?.state === 'copying' && this.#copyForward.numbers.length === 0 && !this.#hasFailed)
         this.#copyForward.state = 'writing';
       this.#isWriting = true;
@@ -407,8 +413,8 @@ export class AgentRumors {
   }
 
   /**
-   * Replaces the write to the journal for an agent that stores no rumors: new rumors count as written, and so are sent,
-   * once the events that published them are on disk.
+   * For an agent that stores no rumors, this method stands in for writing them to the journal. Once the events that
+   * published the new rumors are on disk, it marks the rumors as written, which allows them to be sent.
    */
   #passThrough(isNew: boolean): void {
     if (!isNew) return;
@@ -448,7 +454,7 @@ export class AgentRumors {
     return keepsRumors && this.#exchange.checkpoint(leastRumors, limits.maxPayloadWindowBytes * CHECKPOINT_SHARE);
   }
 
-  /** Sends to peers, then hands rumors to the agent. */
+  /** Sends peers the rumors, Acks and Wants that are due, then hands new rumors to the agent. */
   serve(): void {
     if (!this.#isReady) return;
     const { clock } = this.#port;

@@ -42,8 +42,8 @@ export class CrashLoopGuard {
   async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
-    // Without a saved counter, assume one crash: the rumor or timer is left over from a process that ended during or
-    // before its delivery.
+    // If no crash count is saved for this rumor or timer, assume one crash, since it is left over from a process that
+    // ended during or before its delivery.
     const crashes = note?.key === key ? note.crashes : 1;
     if (crashes >= MAX_CRASHES) return setAside(crashes);
     this.#current = { key, crashes };

@@ -2,7 +2,10 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 
-/** How long a disconnected subscriber is remembered, in ms, and the most that are remembered at once (our choice). */
+/**
+ * How long a subscriber that disconnected with rumors unacknowledged is remembered, in ms, so that a shutdown can
+ * report those rumors as undelivered. At most `MAX_PEERS` such subscribers are remembered (our choice).
+ */
 const RECENT_MS = 60_000;
 const MAX_PEERS = 64;
 

@@ -11,7 +11,7 @@ export class ShutdownAckBarrier {
   readonly #nudged = new Map<Peer, number>();
   readonly done: () => void;
 
-  /** @param nudge makes the peer acknowledge at once. A delayed Ack takes up to a second */
+  /** @param nudge asks a peer to acknowledge at once. Peers otherwise delay their Acks by up to a second */
   constructor(exchange: Exchange<RelayTerms>, nudge: (peer: PeerId) => void, done: () => void) {
     this.#exchange = exchange;
     this.#last = exchange.last;

@@ -116,7 +116,8 @@ export class AgentState {
 
   /**
    * Restores the saved timers.
-   * @param hold if true, the agent's own overdue timers do not fire until the caller passes each to {@link fire}
+   * @param hold if true, overdue timers do not fire until the caller passes each to {@link fire}. The timers of
+   *   wrappers such as `withGossip` are exempt
    * @returns the wires of the timers that were held back, in order
    */
   startTimers(state: SavedAgent | undefined, hold: boolean): readonly string[] {

@@ -41,7 +41,8 @@ export class Timers {
   }
 
   /**
-   * Sets or replaces a timer, even one that fired but has not woken the agent.
+   * Sets the timer on a wire, replacing any earlier one. If the earlier timer has fired and its event is still queued,
+   * that event no longer calls the agent's `onWake`.
    * @param atMs ms since 1970; `undefined` cancels
    */
   set(wire: string, atMs: number | undefined): void {

@@ -22,8 +22,8 @@ export interface Transaction {
 }
 
 /**
- * The shared empty list. It is not frozen, because V8 would allocate in every loop that meets both frozen and ordinary
- * arrays (measured: 5 kB a rumor).
+ * One empty array that all transactions share. It is not frozen, because V8 allocates memory in any loop that iterates
+ * over both frozen and ordinary arrays (measured: 5 kB of allocations for each rumor).
  */
 export const NONE: readonly never[] = [];
 

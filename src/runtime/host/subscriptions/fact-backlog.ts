@@ -15,7 +15,7 @@ export class FactBacklog {
   }
 
   /**
-   * Charges a fact to the budget.
+   * Counts a fact against the limit on the bytes that may wait for one peer's full link.
    * @returns `false` if it does not fit
    */
   add(fact: OutgoingFact): boolean {

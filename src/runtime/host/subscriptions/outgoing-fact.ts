@@ -16,7 +16,10 @@ export function maxWireBytes({ maxPayloadBytes }: NodeLimits): number {
   return maxPayloadBytes + HEADER_BYTES;
 }
 
-/** Encodes its data lazily, because subscribers within this process need no bytes. */
+/**
+ * A fact that an agent sends to its subscribers. Its data are encoded only on demand, because subscribers within this
+ * process take them unencoded.
+ */
 export class OutgoingFact {
   readonly mark: Mark;
   readonly data: unknown;
