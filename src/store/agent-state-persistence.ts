@@ -10,7 +10,10 @@ import { nameOf } from './journal/write-behind.ts';
 import type { SavedAgent } from './store.ts';
 
 const MAX_NUMBER = 255;
-/** The read-ahead of a range scan, in bytes. Our choice: a thousand messages of a group. */
+/**
+ * The read-ahead of a scan over an agent's saved values, in bytes. Our choice: room for about a thousand messages of a
+ * group.
+ */
 export const READ_BYTES: number = 1024 * 1024;
 /**
  * The size limit of the cache {@link PreloadedStates}. Our choice: the default `maxSavedBytes`. An agent whose state
@@ -23,14 +26,18 @@ const MAX_PRELOADED_BYTES: number = 64 * 1024 * 1024;
  * which they first ran. 0 stands for all further agents, and for rumor ids that were stored under database schema 1.
  */
 export class AgentNumbers {
-  /** The number of each agent. `undefined` for an agent that last ran under database schema 1, which had no numbers. */
+  /**
+   * The one-byte number by which the seen-log refers to each agent. `undefined` for an agent that last ran under
+   * database schema 1, which had no numbers.
+   */
   readonly #numbers = new Map<string, number | undefined>();
   readonly #written = new Set<string>();
   #last = 0;
 
   /**
    * Registers an agent that was found on disk.
-   * @param value the value of the agent's database entry `ran`, which holds its number
+   * @param value the value of the agent's database entry `ran`, which holds the one-byte number by which the seen-log
+   *   refers to the agent
    */
   read(agent: string, value: Uint8Array): void {
     const [number] = value;
@@ -211,8 +218,8 @@ export interface AgentChanges {
 }
 
 /**
- * The database operations that write the agents' changes of one group commit. They also write each agent's number (see
- * {@link AgentNumbers}) if it is not on disk yet.
+ * The database operations that write the agents' changes of one group commit. They also write the one-byte number by
+ * which the seen-log refers to each agent ({@link AgentNumbers}), if it is not on disk yet.
  */
 export function agentOperations(agents: Iterable<AgentChanges>, numbers: AgentNumbers): Operation[] {
   const operations: Operation[] = [];

@@ -141,7 +141,8 @@ export class LevelStore implements Store {
 
   /**
    * Loads the seen-set and replays the journal. Call it once, before any other method.
-   * @param refused called when the database rejects writes, so that the journal must retain everything
+   * @param refused called when the database rejects writes. The journal must then retain all changes that the database
+   *   lacks
    * @returns the number of corrupt bytes in the journal
    */
   async load(refused: (error: unknown) => void): Promise<number> {
@@ -461,9 +462,10 @@ export class LevelStore implements Store {
 
   /**
    * Replays the journal.
-   * @param checkpoint the journal position that the database recorded last. New records are written at or after it
+   * @param checkpoint the checkpoint that is saved in the database. New records are written at or after this position
    * @param from changes are replayed from this position on, since the database has all earlier ones
-   * @param needed no record before this position has to be read
+   * @param needed the position from which the journal is read. Earlier records hold neither changes to replay nor
+   *   rumors
    * @returns the number of corrupt bytes
    */
   async #loadJournal(checkpoint: number, from: number, needed: number): Promise<number> {

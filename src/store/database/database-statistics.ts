@@ -54,7 +54,8 @@ export interface AgentInspection {
 const MAX_COPIES = 5;
 
 /**
- * Reads the database in `<dir>/db`. A node may be using the database, which may have any schema version.
+ * Reads the statistics of the database in `<dir>/db` from a temporary copy, so a node may be using the database
+ * meanwhile. Any schema version is accepted.
  * @throws HearsayError `HEARSAY_STORE_DAMAGED` if it cannot be opened, `HEARSAY_STORE_FAILED` if there is none, or no
  *   room for the copy
  */

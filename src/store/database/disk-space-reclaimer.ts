@@ -13,9 +13,9 @@ interface CompactableDatabase {
 
 export const KEYS: { readonly keyEncoding: 'view' } = { keyEncoding: VIEW.keyEncoding };
 /**
- * The least reclaimable size that justifies a compaction. Our choice: as much as LevelDB collects before it writes a
- * table. A higher threshold saves no work, and makes closing wait longer for a running compaction (measured on a busy
- * disk: up to 2 s for 4 MiB, up to 13 s for 16 MiB).
+ * The least reclaimable size that justifies a compaction. Our choice: the size of LevelDB's memtable. A higher
+ * threshold saves no work, and makes closing wait longer for a running compaction (measured on a busy disk: up to 2 s
+ * for 4 MiB, up to 13 s for 16 MiB).
  */
 export const WORTHWHILE_BYTES: number = 4 * 1024 * 1024;
 
@@ -35,7 +35,7 @@ export class DiskSpaceReclaimer {
   #pinned = 0;
   #running: Promise<void> | undefined;
 
-  /** @param start the lowest possible key of the append-only range */
+  /** @param start the lowest possible key of the range whose space is reclaimed: the journal's or the seen-log's */
   constructor(db: Database, start: Uint8Array) {
     this.#db = compactable(db);
     this.#start = start;
@@ -67,8 +67,8 @@ export class DiskSpaceReclaimer {
 
   async #compact(db: CompactableDatabase, end: Uint8Array): Promise<void> {
     const range = [this.#start, end, KEYS] as const;
-    // The threshold rises by twice the bytes that the last compaction could not free. Otherwise every delete would
-    // compact those bytes again, in vain.
+    // Compact only if the deleted range is large enough. The threshold rises by twice the bytes that the last
+    // compaction could not free, or else every delete would trigger another futile compaction of those bytes.
     if ((await db.approximateSize(...range)) < WORTHWHILE_BYTES + 2 * this.#pinned) return;
     await db.compactRange(...range);
     this.#pinned = await db.approximateSize(...range);

@@ -4,9 +4,9 @@
  *     h schema                           the schema's number, in ASCII digits
  *     h migrating                        during a migration: the last key that is done
  *     h incarnation                      16 random bytes, see `Store.incarnation`
- *     h bringers                         a secret of 8 bytes, see seen/sender-hash-tags.ts and journal/record.ts
+ *     h bringers                         8 secret bytes that key the hash of senders and mask journal headers
  *     m <key>                            a node-wide value
- *     a <length> <agent> ran             the agent's number, see agent-state-persistence.ts
+ *     a <length> <agent> ran             the one-byte number by which the seen-log refers to the agent
  *     a <length> <agent> saved <key>     a saved value
  *     a <length> <agent> timer <wire>    a timer, ms since 1970 as a double
  *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double
@@ -76,8 +76,8 @@ interface KeyRange {
 }
 
 /**
- * The key ranges whose checksums are verified when the store opens: agent state, the database's header, and the values
- * of the node itself.
+ * The key ranges whose checksums are verified when the store opens: agent state, the database's header (its schema
+ * version, id and secret), and the values of the node itself.
  */
 export const VALUES_RANGES: readonly KeyRange[] = [PREFIX.agents, PREFIX.header, PREFIX.values].map(rangeOf);
 
@@ -183,8 +183,8 @@ export function agentEnd(agent: string): Uint8Array {
 
 /**
  * Returns a predicate: whether a database key belongs to `agent`. For speed it compares bytes and decodes no names,
- * since each group that opens tests thousands of pending changes. It compares from the end of the name, because the
- * agent names of groups share a prefix.
+ * since opening a group may test the keys of thousands of changes that have not reached the database yet. It compares
+ * from the end of the name, because each group is stored as an agent, and their names share a prefix.
  */
 export function isKeyOf(agent: string): (key: Uint8Array) => boolean {
   const head = agentKey(agent, 0).subarray(0, -1);

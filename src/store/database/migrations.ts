@@ -25,8 +25,8 @@ type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined;
 /** `STEPS[n]` migrates from schema n + 1 to n + 2. Never change a step that was released. */
 const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll];
 /**
- * The limits of one migration batch, in entries and in bytes. Our choice: a few full batches of the seen-log (256 KiB
- * each).
+ * The most entries and bytes that a migration rewrites in one atomic write. Our choice: room for a few of the
+ * seen-log's values, which have up to 256 KiB each.
  */
 const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;
@@ -87,11 +87,12 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
 }
 
 /**
- * A step that only raises the schema number, for data that a higher layer converts itself when it opens them. An
- * earlier release would not find the converted data, and so must refuse the directory.
+ * A migration step that changes no value, and only raises the schema number. It serves format changes that the code of
+ * groups applies itself when it opens a group. An earlier release could not read the new format, and the higher number
+ * makes that release refuse the database.
  *
- * 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain-format.ts). 4 to 5: a
- * group's older messages are stored in blocks (src/groups/messages/storage-blocks.ts).
+ * Schema 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain-format.ts).
+ * Schema 4 to 5: a group's older messages are stored in blocks (src/groups/messages/storage-blocks.ts).
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;

@@ -1,6 +1,6 @@
 /**
- * Opens the database and validates its header. A database that is corrupt, has a newer schema or belongs to another
- * program is refused and left unchanged.
+ * Opens the database and validates its header: the entries that hold its schema version, id and secret. A database that
+ * is corrupt, has a newer schema or belongs to another program is refused and left unchanged.
  */
 import { openDir, recoveryOf } from '#database';
 import { expect, HearsayError } from '../../base/errors.ts';
@@ -27,7 +27,7 @@ import {
  */
 export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | { readonly level: AnyLevel };
 
-/** A database with a valid header and the current schema. */
+/** A database with a valid header (schema version, id and secret) and the current schema. */
 export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
   /**
@@ -116,7 +116,10 @@ function locationOf(db: Database): { readonly root: Database; readonly prefix: s
   return { root: parent ? locationOf(parent).root : db, prefix };
 }
 
-/** Reads the database's header, and migrates an earlier schema. An empty database gets a new header first. */
+/**
+ * Reads the database's header (schema version, id and secret), and migrates an earlier schema. An empty database gets a
+ * new header first.
+ */
 async function readHeader(db: Database, where: string): Promise<Header> {
   const stored = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
   const version = stored === undefined ? SCHEMA_VERSION : versionOf(stored);

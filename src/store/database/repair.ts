@@ -51,7 +51,7 @@ export async function setAside<T>(
 
 /**
  * Deletes entries with a wrong checksum.
- * @returns a description of the losses of each kind, or `undefined` if there is no readable header
+ * @returns a description of the losses of each kind, or `undefined` if the database's schema version cannot be read
  */
 async function salvage(db: Database): Promise<string[] | undefined> {
   const schema = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);

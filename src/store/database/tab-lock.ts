@@ -106,8 +106,8 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
 }
 
 /**
- * Keeps the lock by holding its IndexedDB database open. Browsers may close the databases of background pages, so the
- * database is reopened unless another tab has deleted it meanwhile.
+ * Keeps the cross-tab lock by holding open the IndexedDB database that serves as the lock. Browsers may close the
+ * databases of background pages, so the database is reopened unless another tab has deleted it meanwhile.
  * @param mark the name of an object store that distinguishes this tab's database from another tab's
  */
 function keepOpen(database: IDBDatabase, mark: string, lost: () => void): () => void {

@@ -16,7 +16,10 @@ import type { Database } from './level-helpers.ts';
 const MIN_FREE_BYTES: number = 16 * 1024 * 1024;
 const TRIAL_BYTES: number = 8 * 1024 * 1024;
 const TRIAL_FILE = 'hearsay-trial';
-/** Without this option, LevelDB would replace a database that is briefly unreachable with an empty one. */
+/**
+ * The options for reopening LevelDB. By default, it would create an empty database if its folder were briefly
+ * unreachable.
+ */
 const NOT_NEW = { createIfMissing: false } as const;
 
 /**

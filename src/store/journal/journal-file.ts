@@ -317,7 +317,10 @@ function cutOff(fd: number, length: number): void {
   }
 }
 
-/** The error codes that are ignored, because Windows and some file systems cannot open or sync a directory. */
+/**
+ * The error codes that are ignored when a directory is synced, because Windows and some file systems cannot open or
+ * sync a directory.
+ */
 const CANNOT_SYNC = /^(EACCES|EBADF|EINVAL|EISDIR|ENOSYS|ENOTSUP|EPERM)$/;
 
 /**

@@ -172,7 +172,8 @@ export interface Gap {
 
 /**
  * Reads all intact records, and resynchronises after corrupt bytes.
- * @param secret the node's private number that masked the headers of the records when they were written
+ * @param secret the number that was XORed into each record's header when it was written, so that a peer cannot forge a
+ *   record inside a rumor
  * @param reader is called for each record, with its offset in `bytes`
  * @returns the end of the last record, and the corrupt ranges before it
  */

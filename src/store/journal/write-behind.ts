@@ -20,7 +20,10 @@ const DELAY_MS = 5_000;
 const RETRY_MS = 1_000;
 /** Pending changes above this size are flushed at once, without waiting for the timer (our choice). */
 const MAX_WAITING_BYTES: number = 4 * 1024 * 1024;
-/** How far the checkpoint may lag behind the journal while the database fails, before commits fail too (our choice). */
+/**
+ * While the database rejects writes, commits still succeed in the journal. Once the database lags this many bytes
+ * behind the journal, commits fail too (our choice).
+ */
 const MAX_STUCK_BYTES: number = 64 * 1024 * 1024;
 /** The database key of the checkpoint: the database has all changes before this position of the journal. */
 export const CHECKPOINT_KEY: Uint8Array = valueKey('~journal');
@@ -50,7 +53,7 @@ export class WriteBehind {
   #operations = new Map<string, Operation>();
   readonly #ids = new GrowableBuffer();
   #bytes = 0;
-  /** The journal position up to which this buffer has received the changes. */
+  /** The end position of the last journal record whose changes were added to the write-behind buffer. */
   #end: number;
   /** The database has all changes before this position of the journal. */
   #checkpoint: number;
@@ -136,7 +139,7 @@ export class WriteBehind {
     });
   }
 
-  /** Stops all further flushes. */
+  /** Stops flushing buffered changes to the database, for good. */
   stop(): void {
     this.#isStopped = true;
     clearTimeout(this.#timer);

@@ -29,7 +29,10 @@ export interface PurgerPort extends ScrubPort, AgentCompactionPort {
    * meanwhile, and the agent stays listed.
    */
   readonly unpurged: Map<string, object>;
-  /** Saves the agent names in `unpurged` with the next group commit, so that a restart resumes their purge. */
+  /**
+   * Saves the names of the agents whose deleted values are still in the files (`unpurged`) with the next group commit,
+   * so that a restart resumes erasing them.
+   */
   saveUnpurged(): void;
   flush(): Promise<void>;
   now(): number;

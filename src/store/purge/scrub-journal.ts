@@ -1,6 +1,7 @@
 /**
- * Zeroes superseded values in the journal, in place. Records keep their positions and lengths, so rumors and
- * checkpoints stay where they are. The last change of each key stays, too, so a repair replays to the same state.
+ * Physically erases values that were later overwritten or deleted, by zeroing them in the journal. Records keep their
+ * positions and lengths, so the saved positions of rumors and checkpoints stay valid. The last change of each key is
+ * kept, so replaying the journal after a repair gives the same state.
  */
 import { crc32 } from '#platform';
 import type { Operation } from '../database/level-helpers.ts';

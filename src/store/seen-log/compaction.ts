@@ -1,6 +1,6 @@
 /**
  * Compaction of the seen-log, which is the seen-set on disk: deletes expired and evicted ids, and merges the records of
- * each id. Work is deferred until its gain is worthwhile.
+ * each id. Both wait until enough has accumulated to justify the disk writes.
  */
 import { unref } from '#platform';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -186,7 +186,8 @@ export class Compaction {
     // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      // If the lazy import of merge-batches.ts fails, the seen-log stays unchanged until the next merge.
+      // The code that merges batches is imported on demand. If the import fails, this merge is skipped, and the
+      // seen-log stays unchanged.
       const code = await loadMerging().catch(() => undefined);
       if (code === undefined) return;
       this.#records -= await code.mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>

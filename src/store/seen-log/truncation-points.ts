@@ -28,8 +28,8 @@ export class TruncationPoints {
   }
 
   /**
-   * Notes a position, `end`, at which the seen-log can be truncated later. Does nothing if fewer than `step` ids were
-   * added since the previous such position.
+   * Notes a position, `end`, at which the seen-log can be truncated later. Does nothing if too few ids (the
+   * constructor's `step`) were added since the previous such position.
    * @param added how many ids have entered the seen-set so far. The seen-log before `end` must hold only those ids
    */
   note(added: number, end: LogPosition): void {

@@ -107,7 +107,7 @@ export class IdRing<C extends Columns> {
     return this.#locate();
   }
 
-  /** Like {@link find}, for a binary id at offset `at`. Reads its first 16 bytes. */
+  /** Looks up the binary id at offset `at`, by its first 16 bytes. @returns its slot, or -1 */
   findBytes(bytes: Uint8Array, at: number): number {
     this.#a = byteWord(bytes, at);
     this.#b = byteWord(bytes, at + 4);

@@ -48,15 +48,15 @@ export class SeenSet {
   /** How many ids in the set came from each peer, keyed by the peer's 16-bit hash (sender-hash-tags.ts). */
   readonly #countBySource: Map<number, number> = new Map();
   /**
-   * The 16-bit hash of the peer that sent the most ids in the set, whose ids fair eviction takes first. The choice may
-   * be stale, since it is recomputed only when a quarter of that peer's ids are gone.
+   * The 16-bit hash of the peer that sent the most ids in the set, whose ids are evicted first when the set is flooded.
+   * The choice may be stale, since it is recomputed only when a quarter of that peer's ids are gone.
    */
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * Fair eviction scans the ring for an id from the peer that sent the most. The next scan resumes this many slots
-   * after the oldest id. It does so even if another peer has become the top sender, since the slots passed so far were
-   * just given to new ids.
+   * When the set is flooded, a scan of the ring buffer finds an id to evict from the peer that sent the most. The next
+   * scan resumes this many slots after the oldest id. It does not start over when another peer becomes the top sender,
+   * since the slots passed so far were just given to new ids.
    */
   #searchFrom = 0;
   #added = 0;
@@ -81,15 +81,16 @@ export class SeenSet {
   }
 
   /**
-   * The number of ids ever appended to the ring. An id that overwrote another in place (fair eviction) does not count.
+   * The number of ids ever appended to the ring buffer. When the set is flooded, a new id overwrites another in place,
+   * and does not count.
    */
   get added(): number {
     return this.#added;
   }
 
   /**
-   * The number of ids that have left the oldest end of the ring, by expiry or FIFO eviction. An id that was overwritten
-   * in place (fair eviction) does not count.
+   * The number of ids that have left the oldest end of the ring, by expiry or FIFO eviction. An id that a new one
+   * overwrote in place, as happens when the set is flooded, does not count.
    */
   get dropped(): number {
     return this.#added - this.#ring.size;
