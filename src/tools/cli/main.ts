@@ -37,7 +37,8 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
   try {
     const words = withCommand(args).map(hyphenated);
     const hearsay = program(terminal, () => (failed = true));
-    // Load the simulator only for `sim` and the help.
+    // The `sim` command is registered on demand, since it loads the simulator. It is needed only if the first argument
+    // names no other command, as with `sim` or `--help`.
     if (hearsay.commands.every((command) => command.name() !== words[0])) {
       const { addSim } = await import('./commands/sim.ts');
       addSim(hearsay, terminal, simulator);

@@ -56,7 +56,10 @@ const GAP_MS: number = 60 * 60 * 1_000;
 const FIRST_FRIEND_MS = 10_000;
 /** How long the chat waits, after piped input has ended, for receipts from online members (our choice). */
 const RECEIPTS_MS = 10_000;
-/** How long the chat waits for its node to emit the member list, or the lines just sent (our choice). */
+/**
+ * How long the chat waits for its node to report the member list, or to echo a sent line as a message of the group (our
+ * choice).
+ */
 const NODE_TIMEOUT_MS = 5_000;
 
 /**
@@ -134,7 +137,7 @@ class ChatSession {
   readonly #roles: RoleCommands;
   readonly #shutdown: Shutdown;
   readonly #people$ = new BehaviorSubject<readonly Person[]>([]);
-  /** Sent lines that the group has not yet emitted as messages. */
+  /** The lines that the chat has sent, and that have not come back yet in the group's stream of messages. */
   readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
   /** The names of the members whose receipts are outstanding. */
   readonly #unconfirmed$ = new BehaviorSubject<readonly string[]>([]);
@@ -194,8 +197,8 @@ class ChatSession {
   }
 
   /**
-   * Waits for delivery receipts. The node stops when piped input ends, and would send undelivered messages only at its
-   * next start.
+   * Waits, after piped input has ended, until the online members have confirmed the sent messages. The node is about to
+   * stop, and would send undelivered messages only at its next start.
    */
   async #awaitReceipts(): Promise<void> {
     await this.#until(this.#unconfirmed$, (names) => names.length === 0, RECEIPTS_MS);
@@ -225,7 +228,8 @@ class ChatSession {
   async #sendInput(screen: LineEditor): Promise<void> {
     let firstFriend: Promise<void> | undefined;
     for await (const text of screen.lines) {
-      // Piped input may end at once, which stops the node. So delay the first line until another member is online.
+      // The node stops when piped input ends, which may be before any member has connected. So delay the first line
+      // until another member is online.
       if (!screen.isTerminal)
         await (firstFriend ??= this.#until(
           this.#people$,
@@ -332,11 +336,11 @@ class ChatSession {
   }
 
   #warn(event: GroupEvent): void {
-    // The shared wording of group events (`eventText`) omits `not-saved` and `stopped`. Print their raw reason instead,
-    // because they mean that data is missing on this device.
+    // `eventText` has no sentence for the events `not-saved` and `stopped`. They mean that data is missing on this
+    // device, so the chat prints their raw reason instead.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
-    // `RoleCommands` reports a proposal for a new owner in more detail.
+    // A proposal for a new owner is not printed here, because `RoleCommands` prints a more detailed notice of it.
     if (text !== undefined && event.name !== 'proposal' && !this.#members.isLeaving) this.#note(text, 'yellow');
   }
 
@@ -391,7 +395,10 @@ class ChatSession {
   }
 }
 
-/** Builds the `/invite … direct` command for these options. Only this node can admit the users of such an invite. */
+/**
+ * Builds the text of the chat command `/invite … direct` for these options. `direct` makes an invite that only this
+ * node can honour, not any member of the group.
+ */
 function directInvite({ people, befriend }: ChatInvite): string {
   return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;
 }

@@ -29,14 +29,16 @@ export class RoleCommands {
     this.#asked = undefined;
   }
 
-  /** @returns notices for the user about the changes since the last update */
+  /**
+   * Takes the latest members and roles. @returns notices for the user about how the roles changed since the last call
+   */
   update(now: ChatPeople): readonly string[] {
     const [before, { people, roles }] = [this.#last, now];
     this.#last = now;
     if (roles === undefined) return [];
     const isNews = ({ id, me, role }: Person): boolean => {
-      // The first member list has no earlier one to compare with, so report only that the user is a reader, who cannot
-      // write.
+      // The first member list shows no change of roles, since there is no earlier one to compare with. The only notice
+      // then is for a user who is a reader, and so cannot write.
       if (before === undefined) return me && role === 'reader';
       return role !== (before.people.find((one) => one.id === id)?.role ?? role);
     };

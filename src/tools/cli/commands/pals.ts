@@ -57,7 +57,9 @@ function palLine({ id, relation, connected, lists, name, devices }: PalRow): str
   ].join('  ');
 }
 
-/** Words a peer's pal relation for human readers. JSON output has the API's names instead. */
+/**
+ * Describes a peer's friendship state in plain words: `leeche` becomes "added you". JSON output keeps the API's names.
+ */
 export function relationText(relation: PalRelation): string {
   return relation === 'leeche' ? 'added you' : relation;
 }

@@ -18,7 +18,7 @@ import { MAX_PERIOD_S } from './settings-agent.ts';
 export interface UpOptions {
   readonly port: number;
   readonly connect: readonly string[];
-  /** Seconds between random messages, 0 for none. */
+  /** Seconds between the random test messages that `hearsay up` publishes; 0 for none. */
   readonly period?: number;
   readonly update?: true;
   readonly updateAll?: true;
@@ -51,7 +51,7 @@ export interface UpOptions {
   readonly json?: true;
 }
 
-/** The default of `hops`, the same as in `node.join`. */
+/** The default hop limit of messages, the same as in `node.join`. */
 const FIRST_HOPS = 15;
 /** A shorter network password draws a warning, since brute force can guess it (our choice: three words). */
 const SAFE_PASSWORD_LENGTH = 12;
@@ -138,7 +138,7 @@ export async function passwordWarnings(
   password: string | undefined,
 ): Promise<readonly string[]> {
   if (path === undefined || password === undefined) return [];
-  // Windows has no Unix file modes.
+  // Checks whether other users have access to the password file, except on Windows, which has no Unix file modes.
   const isOpen = process.platform !== 'win32' && ((await stat(path)).mode & 0o077) !== 0;
   const isShort = password.length < SAFE_PASSWORD_LENGTH;
   const lines = password.split('\n').length;

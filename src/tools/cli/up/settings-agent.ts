@@ -12,7 +12,7 @@ import { MAX_MEMBERS } from '../../../network/peers/network-layer.ts';
 import { CONFIG_PATH } from '../../../node/topics/serve-config-to-admins.ts';
 
 export interface UpSettings {
-  /** Seconds between random messages, 0 for none. */
+  /** Seconds between the random test messages that `hearsay up` publishes; 0 for none. */
   readonly period: number;
   /**
    * Whether the node connects to the peers that it learns of from other peers: to about five with `true` (`--update`),
@@ -25,7 +25,10 @@ export interface UpSettings {
 
 /** The longest interval between random messages: one day. Node's timers overflow after 24 days. */
 export const MAX_PERIOD_S = 86_400;
-/** The most addresses in `connect` (our choice: more than anybody types). */
+/**
+ * The most addresses in the setting `connect`, which lists peers to stay linked to (our choice: more than anybody
+ * types).
+ */
 const MAX_ADDRESSES = 32;
 
 /**

@@ -222,7 +222,8 @@ export class SimulatedLinks implements AnyLinks {
   #establish(other: SimulatedLinks): boolean {
     if (this.isUp(other.id)) return true;
     if (!this.#isOnline || !other.#isOnline || this.#network.isCut(this.#person, other.#person)) return false;
-    // The peer may not have noticed yet that the previous link broke.
+    // First close the peer's end of any previous link to this node, since the peer may not have noticed yet that it
+    // broke.
     other.#loseWire(this.id, other.#up.get(this.id)?.wire, LOST);
     const wire = {};
     this.#linkUp({ other, wire, isDialled: true, traffic: { sentBytes: 0, receivedBytes: 0 } });

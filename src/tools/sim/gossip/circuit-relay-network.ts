@@ -132,7 +132,10 @@ export class CircuitRelayNetwork {
     });
   }
 
-  /** Reserves a slot for a friend at a relay. @returns the reason if that fails */
+  /**
+   * Gives `friend` a reservation at the relay `node`.
+   * @returns the reason if that fails
+   */
   #reserve(node: NodeIndex, friend: NodeIndex): 'refused' | 'broken' | undefined {
     const { reservations, hasLeft } = this.#nodes[node]!;
     if (hasLeft) return 'broken';
