@@ -86,8 +86,8 @@ export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
    */
   deliver(rumor: Rumor, number: number, reach: number, from: Peer | undefined): boolean;
   /**
-   * Reads an encoded rumor that is not cached in RAM from the journal. Answer with {@link Exchange.loaded}, at once or
-   * later.
+   * Reads from the journal an encoded rumor that is not cached in RAM. The implementation must pass the result to
+   * {@link Exchange.loaded}, at once or later.
    */
   load(number: number, position: number, bytes: number): void;
   /** This node missed `count` rumors of the peer, and the peer no longer has them. */
@@ -114,7 +114,10 @@ export interface ExchangeConfig extends LogConfig, SenderConfig {
  */
 const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
-/** With `Exchange.isDiscreet` set, a node forgets which peers sent it a rumor after one to two times this interval. */
+/**
+ * While a node hides who sent each rumor (`Exchange.isDiscreet`), it erases a rumor's senders from RAM after one to two
+ * times this interval.
+ */
 const DISCREET_MS = 120_000;
 /**
  * The most known peers (our choice: four times the most links of a node). Beyond this number, the pal that has been
@@ -145,7 +148,7 @@ export class Exchange<Rumor extends RelayTerms> {
   readonly #freeRiders = new FreeRiderDetector<Peer>();
   /** The number of new rumors received from peers. */
   #receivedCount = 0;
-  /** Time of the current call, ms since 1970. */
+  /** The current time in ms since 1970, as the caller last passed it to a method of the exchange. */
   #nowMs = 0;
   /** The app's cursor: it has handled every rumor up to this number. */
   #handed = 0;
@@ -158,7 +161,10 @@ export class Exchange<Rumor extends RelayTerms> {
    */
   #extendedFrom = Infinity;
   #extendedDueMs = Infinity;
-  /** The time from which each delayed rumor may be sent to peers, by rumor number. */
+  /**
+   * For each rumor whose forwarding is delayed, as in proxy passing: the time from which it may be sent to peers. Keyed
+   * by the rumor's number in the topic's log.
+   */
   readonly #delayed = new Map<number, number>();
   /**
    * While the node hides senders ({@link isDiscreet}), it periodically erases from RAM which peer sent each rumor. The
@@ -496,9 +502,9 @@ export class Exchange<Rumor extends RelayTerms> {
     if (log.sinceCheckpoint < leastRumors || this.hasUnwritten || checkpointBytes(this.#rumors.capacity) > maxBytes)
       return false;
     log.checkpoint(this.#peers.columns);
-    // Recovery takes a pal's first cursor entry after the checkpoint as the rumor number at which that pal's
-    // subscription began. So write that number (`since`) as a cursor entry first, and the pal's current cursor after
-    // it.
+    // Two cursor entries follow the checkpoint for each pal. The first holds the rumor number at which the pal's
+    // subscription began (`since`), because recovery interprets a pal's first entry that way. The second holds the
+    // pal's current cursor.
     for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
       if (isOwed) log.entries.cursor(id, column, since);
     this.markCursorsUnsaved();
@@ -572,7 +578,7 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Sends to every peer, then hands rumors to the app.
+   * Sends every peer the rumors, Acks and Wants that are due, then hands new rumors to the app.
    * @returns in how many ms the next turn is due, if nothing arrives before; `Infinity`: never
    */
   serve(nowMs: number): number {
@@ -587,8 +593,8 @@ export class Exchange<Rumor extends RelayTerms> {
       const { sent } = peer;
       if (peer.isSubscriber && !this.isSilent) this.#sender.sendTo(peer);
       if (!peer.isSubscribedTo) continue;
-      // An Ack piggybacks on outgoing rumors once half its delay is over. An Ack on every frame would cost more than
-      // piggybacking saves.
+      // Acks are delayed, so that each covers many records. If rumors are leaving for the peer anyway, the Ack leaves
+      // with them, but only once half its delay is over: an Ack with every frame would cost more than it saves.
       this.#reply(peer, mayAck, peer.sent > sent && peer.ackDueMs - nowMs <= ACK_DELAY_MS / 2);
       if (mayAck) dueMs = Math.min(dueMs, peer.ackDueMs);
     }
@@ -699,7 +705,8 @@ export class Exchange<Rumor extends RelayTerms> {
     );
     this.#rumors.unread[slot] = rumor;
     // If this node had to request the rumor, its own subscribers may already have it, so they should get an Offer
-    // instead of the whole rumor. Delayed rumors are sent that way, so the rumor is marked as delayed, if only by 0 ms.
+    // instead of the whole rumor. A rumor whose forwarding was delayed is offered first, so this one is given a delay
+    // too, even if of 0 ms.
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;

@@ -105,7 +105,7 @@ export function bytesOf(event: AgentInput): number {
 }
 
 export function handlerOf(event: AgentInput): string {
-  // A rumor is reported under `onAgent`, because that is the handler in which an agent under `withGossip` receives it.
+  // For a rumor, errors name the handler `onAgent`, because that is where an agent under `withGossip` receives rumors.
   return event.handler === 'emission' ? event.of : event.handler === 'onRumor' ? 'onAgent' : event.handler;
 }
 

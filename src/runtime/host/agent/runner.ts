@@ -86,7 +86,9 @@ export class AgentRunner {
   #held: AgentInput | undefined;
   /** The remainder of this turn's time slice. */
   #budgetMs = 0;
-  /** The time at which the last event, or else the turn, began. */
+  /**
+   * The time at which the agent's latest event began. Before a turn's first event, the time at which the turn began.
+   */
   #nowMs = 0;
 
   constructor(name: string, agent: Agent, state: SavedAgent | undefined, port: RunnerPort) {
@@ -173,7 +175,7 @@ export class AgentRunner {
     if (!isFree || !this.#next()) this.#port.scheduleTurn();
   }
 
-  /** Fires a timer that was overdue at the start, and calls back once its event is committed. */
+  /** Fires a timer that was already overdue when the process started, and calls back once its event is committed. */
   replayTimer(wire: string, done: () => void): void {
     this.#state.fire(wire);
     this.enqueue({ handler: 'barrier', src: this.#port.our, answer: () => done() });

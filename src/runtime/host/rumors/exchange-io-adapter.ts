@@ -120,8 +120,9 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
 
   #stuck(): void {
     this.isStuck = true;
-    // Clear the crash-loop guard's counter on disk. The rumor stays undelivered because the object's log of calls is
-    // full, not because it crashed the process.
+    // Clear the count of crashes that the crash-loop guard saves before it delivers a rumor. This rumor stays
+    // undelivered because it is a call on a logged object whose log of calls is full, not because it crashed the
+    // process.
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });

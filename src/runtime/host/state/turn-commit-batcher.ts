@@ -62,7 +62,10 @@ export class TurnCommitBatcher {
     this.#report = report;
   }
 
-  /** Backpressure: whether the uncommitted events have reached the bounds of the event queue. */
+  /**
+   * Backpressure: whether the events that wait for the disk have reached `limits.maxQueuedEvents` or
+   * `limits.maxQueuedBytes`.
+   */
   get isFull(): boolean {
     return this.#events >= this.#limits.maxQueuedEvents || this.#bytes >= this.#limits.maxQueuedBytes;
   }
@@ -103,8 +106,8 @@ export class TurnCommitBatcher {
   }
 
   #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: EndedEvent): boolean {
-    // `onInit` is committed even without changes, so that the next start calls `onLoad`. `onWake` always deletes its
-    // timer.
+    // Two handlers need a write even if they change nothing. After `onInit`, the disk must record that the agent has
+    // run, so that its next start calls `onLoad` instead. After `onWake`, the timer that fired must be deleted.
     if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
     return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
   }
@@ -118,7 +121,10 @@ export class TurnCommitBatcher {
     this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
   }
 
-  /** Completes the oldest batch, since the journal completes writes in the order of the appends. */
+  /**
+   * The callback of every write to the journal. Writes complete in order, so each call concerns the oldest pending
+   * batch of events.
+   */
   readonly #done = (error?: Error): void => {
     const { events, bytes, count: all, counted } = this.#written.shift()!;
     this.#bytes -= bytes;
