@@ -16,7 +16,10 @@ export interface BatchPort {
   readonly numbers: AgentNumbers;
   /** Adds packed id records to the seen-set in RAM. */
   remembered(records: Uint8Array): void;
-  /** A 16-bit hash of the peer that sent a rumor, for fair eviction in the seen-set. See seen/sender-hash-tags.ts. */
+  /**
+   * A 16-bit hash of the peer that sent a rumor. A flooded seen-set uses these hashes to evict the ids of the peer that
+   * sent the most. See seen/sender-hash-tags.ts.
+   */
   tagOf(peer: PeerId | undefined): number;
 }
 
@@ -29,7 +32,9 @@ const slab = new Slab();
 export class CommitBatch {
   readonly #port: BatchPort;
   readonly #agents = new Map<string, AgentChanges>();
-  /** The most recently changed agent, cached because most of a batch belongs to one agent. */
+  /**
+   * The changes of the agent that was last added to this batch, cached because most of a batch belongs to one agent.
+   */
   #last: AgentChanges | undefined;
   /** The commit callback of each event in this batch. `place` is the index of the event's rumors in `#rumors`. */
   readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];

@@ -75,7 +75,8 @@ export interface RumorPart {
   readonly position: number;
   readonly length: number;
   /**
-   * The offset of an append in the agent's rumor log: the total length of its earlier appends still in the journal.
+   * The byte offset of these entries in the agent's rumor log: the total size of the agent's earlier entries that are
+   * still in the journal.
    */
   readonly offset: number;
   /**

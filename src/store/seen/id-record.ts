@@ -4,7 +4,7 @@
  *     32 bytes  the rumor's id
  *     1 byte    state: hops (4 bits), 0, 0, relayed, delivered
  *     2 bytes   hash of the peer that sent the rumor, see sender-hash-tags.ts
- *     1 byte    number of the agent
+ *     1 byte    a number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  *
  * Sans-I/O.
  */
@@ -50,7 +50,7 @@ export function mergeStates(a: number, b: number): number {
 /**
  * Encodes one id record of the seen-set at offset `at`.
  * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
- * @param agent the agent's number, see agent-state-persistence.ts
+ * @param agent the one-byte number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  */
 export function writeIdRecord(
   into: Uint8Array,
@@ -77,7 +77,10 @@ export function eraseTag(bytes: Uint8Array, at: number): void {
   bytes.fill(0, at + ID_BYTES + 1, at + ID_BYTES + 3);
 }
 
-/** Reads the number of the rumor's agent (see agent-state-persistence.ts) from the id record at offset `at`. */
+/**
+ * Reads, from the id record at offset `at`, the one-byte number that stands for the agent that saw the rumor.
+ * agent-state-persistence.ts assigns these numbers.
+ */
 export function agentAt(bytes: Uint8Array, at: number): number {
   return bytes[at + ID_BYTES + 3]!;
 }

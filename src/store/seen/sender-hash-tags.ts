@@ -1,7 +1,8 @@
 /**
- * Hashes the peer that sent a rumor to a 16-bit tag, for fair eviction in the seen-set. Peers with the same tag count
- * as one, which happens to two peers with a chance of at most 1 in 2^15. The hash is keyed by a secret of this
- * database, so a peer that floods this node cannot choose an id with the tag of another peer. Sans-I/O.
+ * Hashes the peer that sent a rumor to a 16-bit tag, so that a flooded seen-set can evict the ids of the peer that sent
+ * the most. Peers with the same tag count as one, which happens to two peers with a chance of at most 1 in 2^15. The
+ * hash is keyed by a secret of this database, so a peer that floods this node cannot choose an id with the tag of
+ * another peer. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { hashIndex } from './id-ring.ts';
