@@ -37,7 +37,7 @@ export interface BroadcastPort {
    * @returns a function that leaves the overlay
    */
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
-  /** Asks the peer to become a neighbour in the topic's HyParView overlay, and dials it if needed. */
+  /** Asks the peer to become a neighbour in the topic's HyParView overlay. */
   seek(peer: PeerId): void;
   /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
   scheduleTurn(): void;
