@@ -11,7 +11,7 @@ import type { Random } from '../../base/random.ts';
 import type { Actor, NodeIndex, SimulatedNode } from './overlay-node-types.ts';
 import type { SimulatedNetwork } from './simulated-network.ts';
 
-/** Adds a node that follows the protocol. It stays idle until it gets a `JoinRequested`. */
+/** Adds a simulated node that follows HyParView. It joins the overlay only when given the input `JoinRequested`. */
 export function addHonest(network: SimulatedNetwork, role: OverlayRole = 'member'): NodeIndex {
   const added = network.addActor((node) => new HonestNode(network, node, network.random.fork(`node ${node.index}`)));
   network.input(added, { type: 'Started', role, record: undefined });

@@ -156,7 +156,7 @@ function withDeadline(patienceMs: number): {
     const deadline = performance.now() + patienceMs;
     while (!condition()) {
       ok(performance.now() < deadline, `Expected ${what}; it did not happen.`);
-      // Sleep instead of spinning, which would starve the process that has to act.
+      // Sleep between polls. A busy loop would take the CPU from whichever process has to make the condition true.
       await new Promise((resolve) => setTimeout(resolve, 1));
     }
   };

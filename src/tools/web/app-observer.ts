@@ -37,8 +37,8 @@ export class AppObserver {
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
   /**
-   * Records of a message crossing a link, buffered until that message is in the view model. Some of those messages
-   * never get there.
+   * Records that a message crossed a link, for messages that the page's view model does not have yet. Each record waits
+   * here until its message is added to the view model, which may never happen.
    */
   readonly #early = new Map<string, HopView>();
   readonly #changed = new Set<string>();

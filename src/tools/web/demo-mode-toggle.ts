@@ -63,7 +63,7 @@ export class DemoModeToggle implements PageSource {
     return (this.#current ?? this.#real).perform(command);
   }
 
-  // The demo has no groups, so attachments always belong to the real node.
+  // Only group messages have attachments, and the demo has no groups, so attachments always go to the real node.
   attach(group: string, source: FileSource, about: Pick<Attachment, 'name' | 'type'>): Promise<Attachment> {
     return this.#real.attach(group, source, about);
   }
@@ -89,7 +89,7 @@ export class DemoModeToggle implements PageSource {
     const ended = this.#demo;
     this.#demo = undefined;
     this.#show(this.#real);
-    // A demo that failed to start has closed itself.
+    // Close the demo's nodes. If the demo failed to start, it has already closed them, and its error is ignored here.
     await (await ended?.catch(() => undefined))?.close();
   }
 

@@ -14,7 +14,8 @@ import type { App } from '../../node/app-handle.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 
 /**
- * The longest display name in UTF-8 bytes. With the prefix `LABEL`, a nickname must fit the 64 bytes of a pal label.
+ * The longest display name or nickname, in UTF-8 bytes. A nickname is stored as the pal label `name: <nickname>`, and a
+ * label has at most 64 bytes.
  */
 const MAX_BYTES = 56;
 /** The most display names of peers that are retained: more than a node has pals by default. */

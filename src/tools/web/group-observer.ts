@@ -40,7 +40,11 @@ export class GroupObserver {
     [this.#group, this.#model] = [group, model];
   }
 
-  /** @param view receives the group's state, except for its messages */
+  /**
+   * Starts mirroring the group into the web page's view model.
+   * @param view receives the group's state, such as its members, at every change. Messages go directly to the view
+   *   model
+   */
   follow(view: Pick<Observer<GroupView>, 'next' | 'complete'>): Subscription {
     const { people$, keepers$, history$, messages$, events$ } = this.#group;
     const views$ = combineLatest([people$, keepers$]).pipe(map(([people]) => this.#view(people)));
@@ -56,8 +60,8 @@ export class GroupObserver {
   #warn(event: GroupEvent): void {
     const { name, people } = this.#group;
     const text = eventText(event, people);
-    // `text` is set for events that the user should see at once. Those are logged without a peer, because the page
-    // shows a warning without a peer in every conversation, and one with a peer only in the activity log.
+    // Log an urgent event, for which `eventText` returns a sentence, without naming a peer. The page displays a warning
+    // that names no peer in every conversation, whereas one that names a peer appears only in the activity log.
     if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
     else
       this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);
@@ -87,8 +91,8 @@ export class GroupObserver {
     this.#shown = latest;
     this.#assignOrder(latest);
     for (const message of latest) if (!before.has(message)) this.#upsert(message);
-    // A vanished message was taken back if it sorts after the oldest message still shown. An older one has merely
-    // dropped out of the latest `MAX_STORED`.
+    // The page gets only a group's latest `MAX_STORED` messages. A message that is no longer among them was deleted by
+    // its author if it sorts after the oldest one that remains. Otherwise newer messages have merely displaced it.
     const [first] = latest;
     for (const { id } of lost)
       if (first === undefined || this.#orders.get(id)! > this.#orders.get(first.id)!) this.#model.takenBack(id);

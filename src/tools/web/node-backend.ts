@@ -89,8 +89,9 @@ export class NodeBackend implements PageSource {
       }),
     );
     this.#interval = setInterval(() => void this.#refresh(), REFRESH_MS);
-    // Also close this backend when `#subscription` is torn down. When the node's events complete, RxJS unsubscribes
-    // everything that was added to `#subscription`, so a `complete` handler among those would never run.
+    // Close this backend when the node closes. `#subscription` is a subscription to the node's events, so RxJS runs
+    // this teardown function when those events complete. A `complete` handler on one of its child subscriptions would
+    // not work, because RxJS unsubscribes the children before they see the completion.
     this.#subscription.add(() => this.close());
     void this.#refresh();
   }
@@ -320,8 +321,8 @@ export class NodeBackend implements PageSource {
         return node.accept(link, { as: freeName(String(error.value), node.groups) });
       });
     } catch (error) {
-      // Ignore a `bad-invite` error if the invite named no group and the inviter is a mutual pal by now: the invite has
-      // done its job.
+      // Ignore the rejection of the invite (`bad-invite`) if it was only for friendship, not for a group, and the user
+      // and the inviter are friends by now anyway.
       const isFriends = (error as HearsayError).value === 'bad-invite' && node.pals.mutuals().includes(inviter);
       if (!isFriends || group !== undefined) throw error;
     }

@@ -64,7 +64,7 @@ export interface MessageView {
   readonly hops: number;
   readonly fates: readonly DeliveryView[];
   readonly files?: readonly Attachment[];
-  /** The number of attachments beyond those in `files`. */
+  /** How many more attachments the message has, which were left out of its list `files` to bound the list's length. */
   readonly moreFiles?: number;
   readonly edited?: true;
   /** Set if the page cannot edit the message, because `text` is truncated or renders an app's data. */
@@ -202,7 +202,11 @@ export type PageCommand =
   | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
   /** Leaves a group with all of the user's devices. Its owner may name a `successor`. */
   | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
-  /** Changes roles. Like `remove`, it may change nothing, and answer with the names of offline members instead. */
+  /**
+   * Changes a group's roles, and answers with an empty list. Making a member a reader can lose those of their messages
+   * that only offline members have. So unless it is forced, that change is not made while members are offline, and the
+   * answer lists their names.
+   */
   | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }
   /** Revokes a backup. Answers with the groups to which the backup still gives access. */
   | { readonly do: 'revoke'; readonly id: string }

@@ -22,8 +22,8 @@ import type {
 /** The most activity entries retained for a new page's snapshot (our choice: more than anybody scrolls through). */
 const MAX_ACTIVITY = 200;
 /**
- * The most records of a message crossing a link that are retained for a newly opened page: ten for each message of a
- * full conversation.
+ * The most message transmissions from peer to peer that are remembered, so that a newly opened page can animate them.
+ * It allows ten for each of the 200 messages that a conversation retains.
  */
 const MAX_HOPS = 2_000;
 /**

@@ -23,8 +23,9 @@ export interface Quality {
   /** Share of the rumors whose author the adversary guessed correctly. */
   readonly recall: number;
   /**
-   * Precision as in Dandelion++, the mean of a score over all rumors: 0 if the author was guessed wrongly, and 1/n if
-   * rightly, where n is the number of rumors in that round that were attributed to the same node.
+   * Precision as in Dandelion++: the mean of a score over all rumors. Rumors are judged in rounds, within which each
+   * rumor has a different author. A rumor scores 0 if its author was guessed wrongly. Otherwise it scores 1/n, where n
+   * is the number of rumors in its round that were attributed to the same node.
    */
   readonly precision: number;
 }

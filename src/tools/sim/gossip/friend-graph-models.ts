@@ -16,8 +16,8 @@ export type GraphName = (typeof GRAPH_NAMES)[number];
 /** Share of the edges of a Watts-Strogatz graph that are rewired to a random node (our choice). */
 const REWIRED_SHARE = 0.1;
 /**
- * The probability of triad formation in the Holme-Kim model (our choice: the clustering is then 0.16, near the 0.15 of
- * Facebook in New Orleans, KONECT).
+ * The probability that a new edge closes a triangle in the Holme-Kim graph model (our choice: the clustering
+ * coefficient is then 0.16, near the 0.15 of the New Orleans Facebook graph in the KONECT collection of networks).
  */
 const TRIAD_SHARE = 0.5;
 /**
@@ -110,8 +110,8 @@ export function randomRegular(nodes: number, degree: number, random: Random): Fr
 const TWO_NUMBERS = /^\s*(\d+)[\s,;]+(\d+)(?![^\s,;])/;
 const QUOTED = /"[^"]*"/g;
 /**
- * The column separators of an edge list whose node names contain spaces, each with a regex that matches one column's
- * value.
+ * The separators (tab, semicolon, comma) that may divide a line of an edge-list file into columns, so that node names
+ * can contain spaces. Each is paired with a regex that matches one column of such a line.
  */
 const CELLS: readonly (readonly [string, RegExp])[] = [
   ['\t', /(?:"[^"]*"|[^\t])+/g],
@@ -125,7 +125,8 @@ const WORDS = /(?:"[^"]*"|\S)+/g;
  */
 const TOO_MANY_WORDS = 4;
 /**
- * Limits of an edge list (our choices). Twice as many edges exhaust the heap, and much longer lines the regex stack.
+ * The most edges, and the longest line, that an edge-list file may have (our choices). Twice as many edges would
+ * exhaust the heap, and much longer lines would overflow the stack of the regex engine.
  */
 const MAX_EDGES = 2_000_000;
 const MAX_LINE_LENGTH = 100_000;

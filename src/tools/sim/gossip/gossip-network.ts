@@ -34,7 +34,10 @@ export interface GossipNetworkOptions {
   readonly blackHoles?: ReadonlySet<NodeIndex>;
   /** Called for each frame between two nodes. @defaultValue nothing happens */
   readonly onFrame?: (from: NodeIndex, to: NodeIndex, bytes: number) => void;
-  /** Whether all nodes follow Urbit's rules (urbit-reference.ts). @defaultValue false */
+  /**
+   * Whether all nodes gossip by the rules of Urbit's `/lib/gossip` instead of hearsay's, as a baseline for comparison.
+   * @defaultValue false
+   */
   readonly isReference?: boolean;
 }
 

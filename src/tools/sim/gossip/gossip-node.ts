@@ -45,8 +45,8 @@ interface ParsedRumor extends RelayTerms {
 
 const VALID = { type: 'valid' } as const;
 /**
- * The body of every rumor: just large enough that the exchange, when a peer catches up, announces the rumor's id before
- * sending the body.
+ * The dummy body of every simulated rumor. When a peer catches up, the exchange sends tiny rumors outright, but first
+ * announces larger ones by their id. This body is just large enough to be announced.
  */
 const BODY = new Uint8Array(40);
 /**
@@ -68,7 +68,10 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   readonly index: NodeIndex;
   readonly peer: PeerId;
   readonly config: GossipConfig;
-  /** The nodes that subscribe to this one. `sources` is the reverse. Both outlast a link's failure. */
+  /**
+   * The nodes that subscribe to this node's rumors; `sources` has the nodes to which this node subscribes. A node stays
+   * in these sets while the link to it is down.
+   */
   readonly subscribers: Set<GossipNode> = new Set();
   readonly sources: Set<GossipNode> = new Set();
   isAway = false;

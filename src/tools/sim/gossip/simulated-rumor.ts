@@ -47,7 +47,10 @@ export class SimulatedRumor {
     this.#handed = new Uint8Array(nodes);
   }
 
-  /** Records that a node began a flood of the rumor, which shows in that it sends the rumor with the full hop count. */
+  /**
+   * Records a node that sends this rumor as one that began a flood of it, if `hops` is the rumor's full hop count. A
+   * node that only forwards the rumor sends it with fewer hops.
+   */
   recordPublisher(node: NodeIndex, hops: number): void {
     if (hops === this.hops && !this.publishers.includes(node)) this.publishers.push(node);
   }

@@ -38,8 +38,8 @@ interface Count {
   read: number;
   expected: number;
   /**
-   * Deliveries missing before all members sync directly at the end of the run. `lost` counts those still missing
-   * afterwards.
+   * How many deliveries (one message to one member) are missing while the members have synced only through the keeper.
+   * At the end of the simulation they all sync directly, and `lost` counts the deliveries still missing after that.
    */
   missing: number;
   lost: number;
@@ -89,7 +89,7 @@ function runGroup(random: Random, isHelping: boolean): Count {
   for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
   syncAll(all);
   const sent: string[] = [];
-  /** The messages whose authors did not yet know of the removal. */
+  /** The messages whose authors did not yet know that the attacker had been removed from the group. */
   const early = new Set<string>();
   for (let day = 0; day < DAYS; day += 1) {
     const isOver = day >= REMOVAL_DAY;

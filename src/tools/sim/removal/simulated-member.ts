@@ -41,7 +41,7 @@ export class SimulatedKeeper {
     this.#backup = [new Map(this.stores.disk), people.flatMap((id) => this.mailboxes.for(id))];
   }
 
-  /** Restores the stores and mailboxes from the snapshot. */
+  /** Rolls the keeper's stores and mailboxes back to the state that they had at the last call of `backUp`. */
   rollBack(): void {
     const [disk, mailboxes] = this.#backup;
     this.stores.disk.clear();
@@ -59,7 +59,7 @@ export class SimulatedMember {
   readonly #requests: KeeperRequest[] = [];
   /** The unicasts to neighbours that {@link syncAll} has yet to deliver. */
   readonly told: EventOutcome['unicasts'][number][] = [];
-  /** The ids of the keeper's stores that this member knows. */
+  /** The ids of the stores that this member knows to exist at the keeper, which has one store for each group key. */
   readonly storeIds: Set<string> = new Set<string>();
   /** The number of `keeper` events, which report that a keeper lost data. */
   warnings = 0;

@@ -1,6 +1,6 @@
 /**
- * `doors`: NAT traversal by circuit relay. Few nodes can be dialled, and they relay for their friends. Measures how
- * many friendships get a link, and the relays' traffic. Sans-I/O.
+ * The scenario `doors`, which simulates NAT traversal by circuit relay. Few nodes can be dialled, and they relay for
+ * their friends. Measures how many friendships get a link, and the relays' traffic. Sans-I/O.
  */
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import { seededRandom } from '../../../base/random.ts';

@@ -13,7 +13,10 @@ import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 export interface EclipseFigures {
   /** Share of the attacked nodes that are left without an honest neighbour. */
   readonly eclipsedShare: number;
-  /** Share of the initial honest nodes in the largest component, counting only links between honest nodes. */
+  /**
+   * Among the honest nodes that were there before the attack, the share that is in the overlay's largest connected
+   * component. Only links between honest nodes count as connections.
+   */
   readonly giantComponentShare: number;
   /** Share of attackers among the neighbours of the attacked nodes. */
   readonly attackerShareOfActive: number;

@@ -19,9 +19,9 @@ import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
  */
 export interface KeepersFigures {
   /**
-   * Share of the deliveries made within a day without a keeper, if each member is online at a fixed hour. `dailyShare`
-   * is that share with one keeper that is always online, and `dailyPartTimeShare` with four keepers that are each
-   * online for 8 h a day.
+   * Share of the expected message deliveries that happen within a day, if there is no keeper and each member is online
+   * at a fixed hour. `dailyShare` is that share with one keeper that is always online, and `dailyPartTimeShare` with
+   * four keepers that are each online for 8 h a day.
    */
   readonly dailyAloneShare: number;
   readonly dailyShare: number;
@@ -32,7 +32,10 @@ export interface KeepersFigures {
    */
   readonly anyHourShare: number;
   readonly anyHourOnlineShare: number;
-  /** Share of the deliveries made within two days with one keeper, if members are online at a random hour each day. */
+  /**
+   * Share of the expected message deliveries that happen within two days, if there is one keeper and members are online
+   * at a random hour each day.
+   */
   readonly anyHourTwoDaysShare: number;
   /**
    * How often a member received a message a second time. `lost` counts the messages that never reached a member,
@@ -101,7 +104,7 @@ export function runKeepers({ seed, messages, progress }: ScenarioOptions): Scena
   };
 }
 
-/** A member with a message log. `receivedMs` has the time at which it received each message. */
+/** A simulated group member with a message log. `receivedMs` has the time at which it received each message. */
 class Friend {
   readonly member: SimulatedClient;
   readonly receivedMs = new Map<string, number>();
@@ -114,7 +117,7 @@ class Friend {
     this.member = new SimulatedClient(circle, idOf(number), { log: this.#replica() });
   }
 
-  /** Appends a message. @returns its entry, for delivery to the members who are online */
+  /** Writes a new message to this member's log. @returns its log entry, to deliver to the members who are online */
   append(): Entry {
     const author = this.member.id;
     // The simulated entry has no real content, but is as large as a real, signed entry with a message of 40 bytes.

@@ -15,7 +15,7 @@ import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 export interface AbsenceFigures {
   /** Messages that nodes missed while they were away, and got later. */
   readonly missed: number;
-  /** Messages that nodes never got. */
+  /** The number of cases in which a node never received a message that should have reached it. */
   readonly missing: number;
   /** Messages that a node delivered to its agent more than once. */
   readonly repeated: number;

@@ -1,5 +1,6 @@
 /**
- * `strangers`: peer discovery through a rendezvous node, the only node that the members of each topic know. Sans-I/O.
+ * The scenario `strangers`, which simulates peer discovery. The members of each topic know only one rendezvous node at
+ * first, and have to find each other through it. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { shouldProbeStranger } from '../../../network/hyparview/contacts/probe-selection.ts';

@@ -66,7 +66,7 @@ function pickHonest(nodes: number, count: number, random: Random): readonly bool
 
 interface ReceiveStats {
   readonly silence: FreeRiderDetector<NodeIndex>;
-  /** The number of distinct messages received from other nodes. */
+  /** The number of distinct messages that this simulated node has received from other nodes. */
   heard: number;
   /** The number of copies received from each neighbour, including duplicates. */
   readonly brought: Map<NodeIndex, number>;
@@ -123,7 +123,8 @@ class Floods {
       for (const other of around.get(node)!) {
         const stats = this.#stats.get(other);
         const latencyMs = this.#latencies.ofLink(node, other);
-        // A node does not forward a message to a neighbour whose own copy has already arrived.
+        // Skip a neighbour that has already sent this message to `node`: a node does not send a message back to a peer
+        // from which it has received a copy.
         if (stats === undefined || (heardMs.get(other) ?? Infinity) + latencyMs <= nowMs) continue;
         if (other !== author) stats.brought.set(node, (stats.brought.get(node) ?? 0) + 1);
         heap.push(nowMs + latencyMs, other);

@@ -17,8 +17,8 @@ import { isProfileOpen, Profile } from './panels/profile.tsx';
 export function App(): VNode {
   if (status.value === 'locked') return <Locked />;
   const isPractice = demoGraph.value !== undefined;
-  // Render the message composer only after the node's first snapshot, which decides its position: moving it later would
-  // lose the typed text.
+  // Render the message composer only once the node has sent its state, which says whether the demo is running. The
+  // composer has a different place on the page during the demo, and moving it later would lose the typed text.
   const say = all.value !== undefined && <Composer />;
   return (
     <>
@@ -106,8 +106,8 @@ function Locked(): VNode {
 }
 
 /**
- * `/` focuses the composer. Escape closes a person's details, or else unpins the message in the graph, so that the
- * graph shows new messages again.
+ * Installs the keyboard shortcuts. `/` focuses the message input. Escape closes the panel with a person's details. If
+ * none is open, Escape unpins the message whose path the friend graph shows, so that new messages can replace it.
  */
 export function listenToKeys(): void {
   addEventListener('keydown', (event) => {

@@ -70,8 +70,8 @@ export function unreadIn(name: string): readonly MessageView[] {
 }
 
 /**
- * The names of the conversations at the previous update, against which the Preact effect below detects new ones;
- * `undefined` before the node's first snapshot.
+ * The names of the conversations that existed at the previous update, for detecting new ones. It is `undefined` until
+ * the node has sent its initial state.
  */
 let known: ReadonlySet<string> | undefined;
 

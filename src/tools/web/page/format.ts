@@ -38,7 +38,7 @@ export function list(peers: readonly string[]): string {
   );
 }
 
-/** Maps the hops left to a colour intensity: 1 at the author, falling with each hop. */
+/** Maps the hops that a message has left to a colour intensity: 1 at its author, and less after each hop. */
 export function heat(left: number): number {
   return Math.max(0, Math.min(1, (left + 1) / (config.value.hops + 1)));
 }

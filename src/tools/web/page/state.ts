@@ -151,8 +151,9 @@ function applyMessage(incoming: MessageView): void {
   const latest = new Map(messages.value);
   upsertRecent(latest, incoming);
   messages.value = latest;
-  // Animate the new transmissions of a group message, but let only a new message from somebody else take over the
-  // graph. The user's own message was shown when it was sent, and a late receipt must not make the graph return to it.
+  // The friend graph animates one message at a time. Record this group message's new transmissions, but switch the
+  // graph to it only if it is new and from somebody else. The user's own message was already animated when it was sent,
+  // and a late receipt must not bring it back.
   for (const hop of hopsOf(incoming).slice(before === undefined ? 0 : hopsOf(before).length))
     hopped(hop, isNew && !incoming.mine && isInOpenConversation(incoming));
   if (!isNew) return;
@@ -196,8 +197,8 @@ function recordRoundTrips(now: readonly PersonView[]): void {
 }
 
 /**
- * Opens a person's details, and pins the message in the graph. An `id` of "" closes the details, and unpins the
- * message.
+ * Opens the panel with a person's details, and pins the message whose path the friend graph shows, so that new messages
+ * do not replace it. An `id` of "" closes the panel, and unpins the message.
  */
 export function selectPerson(id: string): void {
   [person.value, isHeld.value] = [id, id !== ''];

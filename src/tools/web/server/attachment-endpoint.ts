@@ -29,13 +29,17 @@ export class AttachmentEndpoint {
     return url.startsWith(this.path);
   }
 
-  /** @param url its query names the group and the attachment; see `addressOf` in page/remote-node.ts */
+  /**
+   * Answers the page's HTTP request for an attachment's content.
+   * @param url the request's URL, whose query string names the group and the attachment
+   */
   async download(url: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { group = '', ...given } = fieldsOf(url);
     const attachment = attachmentOf(given);
     if (attachment === undefined) return void response.writeHead(404, HEADERS).end();
     const { name, type } = attachment;
-    // Only media are served inline. Any other type is a download, and never opens in this origin.
+    // Only images, audio and video are served inline. Any other type, such as HTML, is sent as a download, so that the
+    // browser never opens it in the origin of hearsay's page.
     const isShown = /^(image|audio|video)\//.test(type);
     // Escape more than `encodeURIComponent` does, because RFC 8187 allows fewer characters in a header's file name.
     const encoded = encodeURIComponent(name).replace(/['()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);

@@ -64,7 +64,8 @@ export async function serve(
 
   /** Refuses a request with a foreign `Host` or `Origin`. */
   function refusal({ headers: { host = '', origin } }: IncomingMessage): Refusal | undefined {
-    // A foreign host name can resolve to this machine (DNS rebinding).
+    // Accept only this server's own host names, because another site can make its name resolve to this machine (DNS
+    // rebinding).
     if (!hosts.has(host)) return [421, 'This page answers at 127.0.0.1 and localhost only.'];
     if (origin !== undefined && origin !== `http://${host}`) return [403, 'Only its own page may ask this node.'];
     return undefined;

@@ -8,7 +8,10 @@ import { heat, times } from '../format.ts';
 /** An avatar's radius in px, by distance from the user: the user, friends, friends of friends, and so on. */
 const RADII = [34, 21, 15, 11, 9];
 const INITIAL_PX = 14;
-/** In the vertical layout, a note such as "is away" follows a name only if each person has more px than this. */
+/**
+ * When the friend graph is laid out vertically, a status such as "is away" follows a person's name only if more than
+ * this many px of width are available for each person.
+ */
 const NOTE_PX = 100;
 const LETTER_PX = 8;
 const MIN_LETTERS = 5;

@@ -152,7 +152,8 @@ function wavesOf(
     const points = Array.from({ length: 33 }, (_each, point) => place(index + 1 + BETWEEN, (point / 16 - 1) * 2));
     const line = points.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
     const middle = place(index + 1 + BETWEEN, 0);
-    // The outline around the most distant people may lie outside the drawing area, and is then not drawn.
+    // Each ring of people around the user gets an outline. Omit the outline if it lies outside the drawing area, as
+    // that of the outermost ring may.
     const path = (isDown ? middle.y > height : middle.x > width)
       ? ''
       : isDown

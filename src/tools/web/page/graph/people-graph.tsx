@@ -127,7 +127,10 @@ function useSize(frame: { readonly current: HTMLElement | null }): readonly [num
   return size;
 }
 
-/** Lists the open group's other members, or else all known peers with the online ones first. */
+/**
+ * Lists the people to draw. If the open conversation is a group, they are its other members. Otherwise they are all
+ * known peers, with the online ones first.
+ */
 function peopleShown(): readonly GraphPerson[] {
   const members = groups.value.find(({ name }) => name === conversation.value)?.people;
   if (members !== undefined)
@@ -173,7 +176,10 @@ function Waves({ where: { waves, isDown } }: { readonly where: GraphLayout }): V
   );
 }
 
-/** Draws those transmissions of the shown message whose animation propagation-playback.ts has started. */
+/**
+ * Animates the selected message's travel along the edges of the friend graph. It draws only those transmissions from
+ * peer to peer that the slow-motion replay has reached so far.
+ */
 function HopAnimations({
   where,
   friends,

@@ -18,7 +18,10 @@ const SHOWN_MS = 800;
  */
 const PRACTICE_MS = 3_500;
 const PRACTICE_OURS_MS = 5_000;
-/** The most messages whose hops are retained: somewhat more than the page lists. */
+/**
+ * The most messages for which the page remembers the transmissions from peer to peer, in order to animate them. It is
+ * somewhat more than the number of messages that the page lists.
+ */
 const MAX_TRACKED_MESSAGES = 300;
 
 const hopsByMessage = new Map<string, HopView[]>();
@@ -47,7 +50,11 @@ function displayMs(): number {
   return isOurs ? PRACTICE_OURS_MS : PRACTICE_MS;
 }
 
-/** Replaces all recorded hops with those in a snapshot from the node. @param practises whether the demo is running */
+/**
+ * Replaces the page's records of message transmissions from peer to peer with those that the node has just sent as part
+ * of its full state.
+ * @param practises whether the demo is running
+ */
 export function reset(hops: readonly HopView[], practises: boolean): void {
   isPractice = practises;
   hopsByMessage.clear();

@@ -21,13 +21,16 @@ interface Placement {
   readonly side: Side;
   /** The offset of the bubble's tail from its corner, in px. */
   readonly tail: number;
-  /** The penalty for covering avatars, leaving the drawing area, or using a less preferred position. */
+  /**
+   * The penalty of this position for the speech bubble; the position with the lowest is chosen. It grows if the bubble
+   * covers avatars, leaves the drawing area, or is on a less preferred side of its speaker.
+   */
   readonly cost: number;
 }
 
 const PADDING = 28;
 const TAIL = 14;
-/** The width of a label beside an avatar. */
+/** The assumed width in px of a person's name label, when it is drawn beside their avatar. */
 const NAME_PX = 90;
 /** Half the width of a label below an avatar. */
 const NAME_HALF_PX = 18;
@@ -79,7 +82,8 @@ function sizeOf(bubble: HTMLElement): readonly [number, number] {
   // Correct for the bubble's scale animation, which runs during the measurement.
   const grown = bubble.getBoundingClientRect().width / bubble.offsetWidth;
   const size = [Math.ceil(range.getBoundingClientRect().width / grown) + PADDING, bubble.offsetHeight] as const;
-  // Restore the width, because Preact does not reapply a style whose value is unchanged.
+  // Put back the inline width that was cleared for the measurement. Preact would not, because it reapplies a style only
+  // when the value that it renders changes.
   bubble.style.width = width;
   return size;
 }

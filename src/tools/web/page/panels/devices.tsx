@@ -110,7 +110,7 @@ export function Newcomer(): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const { newcomer } = me.value ?? {};
   useEffect(() => {
-    // Close first, because the dialog may still be open for a previous device.
+    // Close the dialog before showing it, because it may still be open to confirm a previous device.
     dialog.current!.close();
     if (newcomer !== undefined) dialog.current!.showModal();
   }, [newcomer?.code]);

@@ -16,7 +16,10 @@ const invitation = signal<Invitation | undefined>(undefined);
 const problem = signal('');
 const isCopied = signal(false);
 const isBusy = signal(false);
-/** The value of `targetGroup` for a friendship without a group. It is no valid group name. */
+/**
+ * Stands in for a group's name when an invite is only for friendship, and leads into no group. No real group can have
+ * this name.
+ */
 const FRIENDSHIP = '\n';
 const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link that works while you are here.';
 /** The group that the user chose for the invite; "" for a new group. */
@@ -36,7 +39,10 @@ const people = signal(1);
 /** Whether those who join the group through the invite also become the user's friends. */
 const befriends = signal(true);
 const isForGuests = computed(() => !befriends.value && targetGroup.value !== FRIENDSHIP);
-/** The other members of all groups. Somebody who joins without becoming a friend appears only in this list. */
+/**
+ * The members of all the user's groups, other than the user. The dialog watches this list to notice that an invite was
+ * used by somebody who joined a group without becoming the user's friend.
+ */
 const members = computed(() =>
   groups.value.flatMap(({ name, people: inside }) =>
     inside.flatMap(({ id, me }) => (me ? [] : { group: name, key: `${id} ${name}` })),
@@ -53,8 +59,8 @@ const isOnRequest = signal(false);
 
 /**
  * Makes the invite link for the dialog's current options.
- * @param isAsked whether the user pressed "Make the link". A link with which any member can admit people uses up grants
- *   in the membership log, so it is made only on request
+ * @param isAsked whether the user pressed "Make the link". Most links are made without that, but not a link that any
+ *   member can honour: it adds statements to the group's membership log, whose room is limited
  */
 async function prepare(isAsked = false): Promise<void> {
   const [group, count, guests, anyMember] = [targetGroup.value, people.value, isForGuests.value, isForAnyMember.value];
@@ -78,7 +84,10 @@ async function prepare(isAsked = false): Promise<void> {
 }
 
 export function Invite(): VNode {
-  /** The friends and group members at the last check. A new entry means that the invite was used. */
+  /**
+   * The user's friends and fellow group members as of the previous render. If somebody new appears among them, the
+   * dialog concludes that its invite was used.
+   */
   const before = useRef<readonly string[] | undefined>(undefined);
   useEffect(() => {
     before.current = undefined;
@@ -97,7 +106,8 @@ export function Invite(): VNode {
     unused = '';
     // The dialog stays open if the invite is for several people.
     inviting.value = people.value > 1;
-    // Tell screen readers of a new friend. For an invite to a group, conversations.ts makes the announcement.
+    // Tell screen readers of the new friend. An invite to a group needs no announcement here, because conversations.ts
+    // makes one.
     if (targetGroup.value === FRIENDSHIP) announcement.value = 'You have a new friend';
   }, [inviting.value, added.value, members.value]);
   return (

@@ -70,7 +70,8 @@ function Backup(): VNode {
     // Use a Blob, because a backup with files would make a `data:` URL of 90 MB.
     const text = atob(made.data);
     const bytes = new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
-    // The browser may still be reading the newest URL, so only the previous one is revoked.
+    // Free the previous backup's object URL. The new URL is not revoked until the next backup, because the browser may
+    // still be downloading from it after the click.
     URL.revokeObjectURL(href);
     href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
     Object.assign(document.createElement('a'), { href, download: 'backup.hearsay' }).click();

@@ -91,8 +91,8 @@ export function Roles(): VNode | null {
 }
 
 /**
- * Lists proposals for a new owner. Each is collapsed, because a proposal that the user does not accept never
- * disappears.
+ * Lists the proposals to give the group a new owner. A proposal that the user does not accept stays in this list for
+ * good, so each is shown collapsed to keep it out of the way.
  */
 export function Proposals(): VNode {
   const { proposals = [] } = (myRole.value && groupWithRoles.value?.roles) ?? {};
@@ -124,8 +124,9 @@ interface ChangeProps {
 }
 
 /**
- * A button for one role change. It asks first if there is a warning, or if making somebody a reader could lose messages
- * that only offline members have.
+ * A button for one change of a group's roles. It asks for confirmation if `warning` is given. It also asks before
+ * making somebody a reader while members are offline, since messages of that person that only the offline members have
+ * would be lost.
  */
 function Change({ label, change, warning }: ChangeProps): VNode {
   const [question, setQuestion] = useState('');

@@ -86,8 +86,9 @@ function Origin({ message: { mine, from, group, at, hops } }: { readonly message
 }
 
 /**
- * Guesses whether a friend forwarded a message or wrote it. Gossip names no author, so the guess goes by the hops left,
- * and assumes that the friend's `hops` setting equals the user's.
+ * Guesses whether the friend from whom a message came only forwarded it, rather than wrote it. Gossip names no author,
+ * so this checks whether the message has fewer hops left than a fresh one would. It assumes that the friend's hop limit
+ * equals the user's.
  */
 function isPassedOn(hops: number): boolean {
   return hops < config.value.hops - 1;
