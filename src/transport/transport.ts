@@ -67,8 +67,9 @@ export interface ConnectionListener {
 }
 
 /**
- * A pending dial of a relay path (`…/wait`, `…/to/<reservation id>`) or a LAN path (`…/near/<key>`) under a listening
- * address. It becomes a connection only when admitted. docs/protocol/links.md describes relays.
+ * An inbound dial that waits to be admitted or refused, because its URL has a special path. `/wait` and
+ * `/to/<reservation id>` ask this node to act as a circuit relay (docs/protocol/links.md). `/near/<access key>` comes
+ * from a peer that found this node in the local network. The dial becomes a connection only when admitted.
  */
 export interface Visitor {
   readonly path: string;
@@ -79,8 +80,9 @@ export interface Visitor {
    */
   readonly isPage?: boolean;
   /**
-   * Accepts the dial.
-   * @returns a connection that can be paused and calls `onSent`, or `undefined` if the dialler has gone
+   * Accepts the inbound dial.
+   * @returns the connection, or `undefined` if the dialler has gone. The connection must support backpressure: it has
+   *   `pause`, and calls its listener's `onSent` when its send buffer shrinks
    */
   admit(): Connection | undefined;
   /** Refuses the dial, which fails with `HEARSAY_UNREACHABLE`. */

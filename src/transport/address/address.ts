@@ -124,7 +124,7 @@ interface Range {
   readonly bits: number;
 }
 
-// An IPv4 range also matches the IPv4-mapped form of its addresses.
+// The IP ranges that are not public. Each IPv4 range also matches its IPv4-mapped IPv6 form, `::ffff:a.b.c.d`.
 const PRIVATE_RANGES: readonly (readonly [Range, PrivateNetwork])[] = [
   [range('0.0.0.0', 8), 'nowhere'], // "this network", RFC 1122: on Linux, a dial reaches the local host
   [range('10.0.0.0', 8), '10/8'], // RFC 1918

@@ -16,7 +16,7 @@ export function parseIp(text: string): Ip | undefined {
   if (!isIpv6 && !IPV4.test(text)) return undefined;
   const url = `ws://[${isIpv6 ? text : `::ffff:${text}`}]`;
   if (!URL.canParse(url)) return undefined;
-  // The URL class turns every spelling into the canonical one, without dots.
+  // Let the URL class normalise the address to hex groups, so that a dotted IPv4 part needs no parsing here.
   const [head = [], tail = []] = new URL(url).hostname
     .slice(1, -1)
     .split('::')

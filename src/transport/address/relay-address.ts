@@ -33,7 +33,10 @@ export function pathSuffixIn(address: string): string {
   return PATH_SUFFIX.exec(address)?.[0] ?? '';
 }
 
-/** The reservation id in a suffix from {@link pathSuffixIn}; `undefined` for `/wait`. */
+/**
+ * Extracts the reservation id from the URL path `/to/<reservation id>`, which callers dial at a circuit relay. Returns
+ * `undefined` for `/wait`, the path of standby connections.
+ */
 export function reservationIdIn(path: string): string | undefined {
   return path === WAIT ? undefined : path.slice('/to/'.length);
 }

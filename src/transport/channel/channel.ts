@@ -33,7 +33,8 @@ export interface ChannelListener {
   /** The peer has migrated its link to this channel. `number` is the sequence number of its next message. */
   onResume(number: number): void;
   /**
-   * Delivers a piece of a bulk transfer (`sendParcel`), of which `leftBytes` remain. The listener may retain the bytes.
+   * Delivers the next piece of a bulk transfer, a large run of bytes that the peer sent outside the channel's frames
+   * with `sendBulk`. `leftBytes` of the transfer are still to come. The listener may retain the bytes.
    */
   onBulkPiece(label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** The peer sent goaway: it sends nothing more on this channel, but keeps reading until the connection closes. */
@@ -57,7 +58,10 @@ export interface ChannelOptions {
   readonly connection: Connection;
   readonly party: Party;
   readonly dialled: boolean;
-  /** Whether the connection is relayed, and so perhaps slow. Then `bufferedBytes` also counts bytes in flight. */
+  /**
+   * Whether the connection goes through a relay, and so may be slow. If so, the channel's `bufferedBytes` also counts
+   * bytes that have left this machine but that the peer has not acknowledged yet.
+   */
   readonly isRelayed?: boolean;
   /** The peer that must answer our dial, if we know it. */
   readonly expected: PeerId | undefined;
@@ -107,12 +111,15 @@ export class SecureChannel {
   #askedAtMs: number | undefined;
   #rttMs: number | undefined;
   /**
-   * The total of bytes sent when the latest ping left. The pong proves that the peer has read that many bytes, and the
-   * number is then copied to `#readBytes`.
+   * How many bytes this channel had sent in total when it sent its latest ping. The answering pong proves that the peer
+   * has read at least that many.
    */
   #askedBytes = 0;
   #readBytes = 0;
-  /** The bulk transfer being received. Until it is complete, the connection delivers raw pieces and no frames. */
+  /**
+   * The bulk transfer that is being received, if any: a run of bytes that the peer sends outside the channel's frames.
+   * Until all of them have arrived, incoming data is handed to the listener as it is, and not decrypted as frames.
+   */
   #bulk: { readonly label: Uint8Array; leftBytes: number } | undefined;
   #isFlushDue = false;
   #pongDue = false;
@@ -152,7 +159,10 @@ export class SecureChannel {
     return this.#connection.remoteHost;
   }
 
-  /** Frames and pieces of bulk transfers received so far. The link core reads this as evidence of liveness. */
+  /**
+   * How many frames, and pieces of unframed bulk data, have arrived so far. The link core takes a rising count as proof
+   * that the peer is alive.
+   */
   get frames(): number {
     return this.#frames;
   }
@@ -306,8 +316,8 @@ export class SecureChannel {
     }
     this.#state = 'open';
     this.#options.listener.onReady(peer);
-    // The first frame tells the dialler that it was accepted. If `onReady` refused the peer by closing the channel, no
-    // pong is sent.
+    // Send a pong unasked, because the dialler waits for a first frame as the sign that it was accepted. If `onReady`
+    // refused the peer by closing the channel, this sends nothing.
     this.#control({ type: 'pong' });
   }
 

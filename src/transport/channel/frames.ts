@@ -37,8 +37,8 @@ export const MAX_REASON_LENGTH = 64;
 /**
  * A control record between the two ends of a channel. After `goaway` the sender sends nothing more, but keeps reading.
  * `resume` migrates a link from another connection: the next message here has that sequence number, counted from the
- * start of the link. `parcel` announces a bulk transfer: the next `length` bytes of the connection are not frames. See
- * `SecureChannel.sendParcel`.
+ * start of the link. `bulk` announces a bulk transfer (`SecureChannel.sendBulk`): the next `length` bytes of the
+ * connection are raw data, not frames.
  */
 export type Control =
   | { readonly type: 'ping' }
@@ -77,7 +77,10 @@ const LENGTH_BYTES = 4;
  */
 const MAX_HEADER_BYTES = 3;
 
-/** A frame with less room than this counts as full, because a chunk of a few bytes costs more than it carries. */
+/**
+ * When a long message is cut into chunks, a frame with less free room than this counts as full. A chunk of only a few
+ * bytes would not be worth its overhead.
+ */
 const MIN_CHUNK_BYTES = 1024;
 
 /** Packs messages into as few frames as possible, without cutting messages of up to 32 KiB. */
@@ -86,7 +89,8 @@ export class ChannelFrameWriter {
   readonly #maxFrameBytes: number;
   readonly #chunkBytes: number;
   /**
-   * The buffer of the frame being filled. A small buffer is reused for the next frame; a large one returns to the pool.
+   * The buffer of the frame being filled. Once the frame is sent, a small buffer stays here for the next frame, and a
+   * large one goes back to the shared pool of buffers.
    */
   #frame = NONE;
   #used = 0;
@@ -107,7 +111,10 @@ export class ChannelFrameWriter {
     return this.#used;
   }
 
-  /** Adds `message` followed by `rest` as one message of at most {@link MAX_CHANNEL_MESSAGE_BYTES}. */
+  /**
+   * Writes one message, the concatenation of `message` and `rest`, into the outgoing frames. It may have at most
+   * {@link MAX_CHANNEL_MESSAGE_BYTES}.
+   */
   addMessage(message: Uint8Array, rest: Uint8Array = NONE): void {
     let [head, tail] = [message, rest];
     while (head.length + tail.length > this.#chunkBytes) {
@@ -298,7 +305,7 @@ function encodeNumber(number: number, bytes: number): readonly number[] {
   return Array.from({ length: bytes }, (_, i) => Math.floor(number / 256 ** (bytes - 1 - i)) % 256);
 }
 
-/** Reads a big-endian number that follows the type byte of a control. */
+/** Reads the big-endian number that follows the type byte in the body of a control record. */
 function decodeNumber(body: Uint8Array, bytes: number): number {
   return body.subarray(1, 1 + bytes).reduce((sum, byte) => sum * 256 + byte, 0);
 }

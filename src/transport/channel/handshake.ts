@@ -48,7 +48,10 @@ export interface Party {
 /** What the secure channel must do after a handshake message from the peer. */
 export type HandshakeStep =
   | { readonly type: 'reply'; readonly message: Uint8Array }
-  /** The peer is authenticated. The dialler still has to send `message`. */
+  /**
+   * The handshake has authenticated the peer. On the dialling side, `message` is the last handshake message, which the
+   * channel still has to send.
+   */
   | {
       readonly type: 'done';
       readonly message: Uint8Array | undefined;
@@ -74,8 +77,9 @@ export class DiallingSide implements HandshakeSide {
   readonly #handshake: Handshake;
 
   /**
-   * @param expected the peer that must answer. Any other peer learns only that somebody dialled.
-   * @param versions the link protocol versions to offer. Tests use this to dial as other releases do
+   * Prepares the dialler's side of the handshake.
+   * @param expected the peer that must answer. If another peer answers, this node does not reveal its identity to it
+   * @param versions the link protocol versions to offer. Tests set this to imitate other releases of hearsay
    */
   constructor(party: Party, expected: PeerId | undefined, versions: Uint8Array = VERSIONS) {
     this.#party = party;

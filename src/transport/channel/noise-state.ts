@@ -35,9 +35,9 @@ export class CipherState {
 
   /**
    * Encrypts and authenticates one message under the next nonce: `EncryptWithAd` of the Noise spec.
-   * @param scratch if the result fits, it may be a view of these bytes
-   * @returns plaintext + 16 bytes. Throws when that exceeds {@link MAX_NOISE_MESSAGE_BYTES}, or after 2^53 - 1
-   *   messages.
+   * @param scratch a buffer into which the ciphertext may be written if it fits, which saves an allocation
+   * @returns the ciphertext, 16 bytes longer than the plaintext. Throws if that exceeds
+   *   {@link MAX_NOISE_MESSAGE_BYTES}, or after 2^53 - 1 messages.
    */
   seal(plaintext: Uint8Array, associated: Uint8Array = NONE, scratch?: Uint8Array): Uint8Array {
     assert(plaintext.length <= MAX_NOISE_MESSAGE_BYTES - TAG_BYTES, 'a Noise message has at most 65,535 bytes');

@@ -13,7 +13,11 @@ import type { CipherState } from './noise-state.ts';
 
 export { CipherState, MAX_NOISE_MESSAGE_BYTES } from './noise-state.ts';
 
-/** A step of a handshake message. With two letters, the first is the initiator's key and the second the responder's. */
+/**
+ * One step in a message of a Noise handshake pattern. `e` and `s` send the ephemeral or the static public key, and
+ * `psk` mixes in the pre-shared key. Two letters mean a Diffie-Hellman between the initiator's key (first letter) and
+ * the responder's (second letter).
+ */
 export type Token = 'e' | 's' | 'ee' | 'es' | 'se' | 'ss' | 'psk';
 
 /** A handshake pattern (spec, section 7). The initiator sends the first message, and then they alternate. */
@@ -183,8 +187,8 @@ export class Handshake {
 
   #readKey(token: 'e' | 's', field: Uint8Array): boolean {
     const key = token === 'e' ? new Uint8Array(field) : this.#symmetric.decryptAndHash(field);
-    // The Noise spec leaves public keys of small order to the Diffie-Hellman function. They are refused on receipt
-    // here, so that they cannot make `writeMessage` fail later.
+    // Refuse a public key of small order as soon as it arrives. The Noise spec leaves that check to the Diffie-Hellman
+    // function, but such a key could then make this side's next `writeMessage` fail.
     if (key === undefined || !isUsable(key)) return false;
     if (token === 's') {
       this.#rs = key;

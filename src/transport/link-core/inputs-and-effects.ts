@@ -60,7 +60,7 @@ export type LinkInput =
       readonly hostPrefix: string;
       readonly relayHost: string | undefined;
     }
-  /** The handshake succeeded. `isRelayed`: the connection is relayed. */
+  /** A connection's handshake succeeded, and proved that `peer` is at the other end. */
   | {
       readonly type: 'Authenticated';
       readonly connection: ConnectionId;
@@ -84,7 +84,7 @@ export type LinkInput =
 
 /** An effect that the link core asks its I/O adapter to perform. */
 export type LinkEffect =
-  /** Dial the address of the `DialRequested`, then run the handshake. */
+  /** Dial the address that the I/O adapter was asked to dial under this connection id, then run the handshake. */
   | { readonly type: 'Dial'; readonly connection: ConnectionId }
   /** Refuse a connection: with a goaway if it is authenticated, silently if not. */
   | { readonly type: 'Refuse'; readonly connection: ConnectionId; readonly reason: string }

@@ -39,7 +39,10 @@ export class LinkCore {
   /** The monotonic time at which the link core's timer is set to fire. */
   #timerMs = Infinity;
 
-  /** @param needOf ranks the link to a peer for eviction. Called only when links or relay circuits run short. */
+  /**
+   * @param needOf tells how much this node needs its link to a peer, so that the least needed link is evicted first. It
+   *   is called only when this node runs short of links or of relay circuits.
+   */
   constructor(self: PeerId, limits: LinkLimits, needOf: (peer: PeerId) => LinkNeed = () => 'needed') {
     this.#context = new LinkContext(self, limits, needOf);
     this.#duplicates = new DuplicateConnections(this.#context);
@@ -116,8 +119,8 @@ export class LinkCore {
     const { connections, limits, closing, nowMs } = this.#context;
     const ofPrefix =
       hostPrefix === '' ? 0 : connections.in('accepted').filter((other) => other.hostPrefix === hostPrefix).length;
-    // All callers that come through one relay share `maxHalfOpenPerPrefix` pending handshakes. A relayed caller's
-    // address range may use only half of those, which leaves room for the relay's other callers.
+    // Limit the pending handshakes from one IP address range to `maxHalfOpenPerPrefix`. All callers that come through
+    // one relay share that same limit, so one range behind a relay gets only half of it, which leaves room for others.
     const hasRoom = ofPrefix < limits.maxHalfOpenPerPrefix * (relayHost === undefined ? 1 : 1 / 2);
     if (closing || !hasRoom)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });

@@ -5,8 +5,10 @@ import type { ConnectionState } from './connection-table.ts';
 import type { LinkNeed } from './inputs-and-effects.ts';
 
 /**
- * Chooses the link to evict for a new connection: the oldest idle link of the address range with the most idle links.
- * If none is idle, a link that is merely `used` yields to a needed one, or to one from a range with fewer links.
+ * Chooses the link to evict for a new connection. The first choice is the oldest idle link of the IP address range that
+ * has the most idle links. If none is idle, the candidate is chosen in the same way among the links that are in use but
+ * not needed (the user neither added their peer nor named its address). That candidate is evicted only if the new
+ * connection is needed, or comes from a range with at least two fewer such links.
  * @param links oldest first
  */
 export function linkToEvict(
@@ -26,8 +28,8 @@ export function linkToEvict(
 }
 
 /**
- * The address range that a connection counts against. A relay may lie about its callers, so all its connections count
- * as one range.
+ * The IP address range to which a connection is attributed when links are shared out fairly among ranges. A relay may
+ * lie about its callers' addresses, so all connections through one relay count as one range.
  */
 export function rangeOf({ id, hostPrefix, relayHost }: ConnectionState): string {
   return relayHost ?? (hostPrefix === '' ? `connection ${id}` : hostPrefix);

@@ -3,7 +3,8 @@ import type { ConnectionState } from './connection-table.ts';
 import type { LinkLimits, Reading } from './inputs-and-effects.ts';
 
 /**
- * How often to check a congested link. A link that drains `maxBufferedBytes` (1 MiB) in this time transfers 50 MiB/s.
+ * How often to poll whether a congested link's send buffer has drained. The sender can refill the buffer (1 MiB by
+ * default) once per poll, so this interval allows about 50 MiB/s.
  */
 export const DRAIN_POLL_MS = 20;
 
@@ -20,8 +21,8 @@ const HARD_STALL_FACTOR = 4;
 export type Finding = 'ping' | 'silent' | 'stalled' | 'drained';
 
 /**
- * The interval between liveness checks of links: a quarter of the shortest timeout, so that a blocked event loop shows
- * as a late check before that timeout expires.
+ * The interval between liveness checks of links: a quarter of the shortest timeout. If the event loop blocks for long
+ * enough to exceed a timeout, a check therefore runs noticeably late, and the delay is not blamed on the peer.
  */
 export function checkIntervalMs({ heartbeatMs, stalledMs }: LinkLimits): number {
   return Math.max(1, Math.min(heartbeatMs, stalledMs) / 4);
@@ -29,8 +30,10 @@ export function checkIntervalMs({ heartbeatMs, stalledMs }: LinkLimits): number 
 
 /**
  * Restarts a connection's timeouts when the periodic liveness check has run late. The event loop was blocked then, so
- * the peer's answers may still be unread in the sockets (js-libp2p #3504). If no new frame has arrived, the next check
- * pings at once, because in a hidden browser tab every check is late, and a relay closes a circuit that stays silent.
+ * the peer's answers may still be unread in the sockets (js-libp2p #3504).
+ *
+ * It also makes a ping due at the next check, unless a frame arrives first. In a hidden browser tab every check is
+ * late, so the tab would otherwise never ping, and a relay closes a circuit that stays silent.
  */
 export function restartClocks(connection: ConnectionState, nowMs: number): void {
   connection.heardAtMs = -Infinity;

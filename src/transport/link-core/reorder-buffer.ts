@@ -36,7 +36,10 @@ export class ReorderBuffer {
     this.#numbers.set(connection, number);
   }
 
-  /** Classifies a received message. An early one is buffered for {@link take}. */
+  /**
+   * Tells whether a received message is the next in the link's sequence, is early, or reuses a sequence number. An
+   * early message is buffered until its predecessors have arrived, and {@link take} then returns it.
+   */
   received(connection: ConnectionId, message: Uint8Array): MessageArrival {
     const number = this.#numbers.get(connection) ?? 0;
     this.#numbers.set(connection, number + 1);

@@ -1,4 +1,7 @@
-/** Delivers link events to the owner of `Links` one at a time, in order, and never from within one of its calls. */
+/**
+ * Delivers link events, such as a link going up or down, to the code that uses the class `Links`. They come one at a
+ * time, in order, and never synchronously from within a call to a method of `Links`.
+ */
 import { cancelTurn, nextTurn } from '#platform';
 import type { Turn } from '#platform';
 
@@ -13,7 +16,10 @@ export class LinkEventQueue {
     this.events.push(event);
   }
 
-  /** Delivers all queued events now. Only for socket events and timers, where no call to `Links` is on the stack. */
+  /**
+   * Delivers all queued link events now. Call it only from a socket event or a timer, so that code which calls a method
+   * of `Links` never gets an event in the middle of that call.
+   */
   deliver(): void {
     if (this.#delivering) return;
     cancelTurn(this.#turnEnd);
@@ -26,7 +32,10 @@ export class LinkEventQueue {
     }
   }
 
-  /** Delivers all events in the next event-loop turn. For use within calls from the owner of `Links`. */
+  /**
+   * Delivers all queued link events in the next event-loop turn. The methods of `Links` use this, so that their caller
+   * never gets an event in the middle of its own call.
+   */
   deliverLater(): void {
     if (this.events.length === 0 || this.#delivering) return;
     this.#turnEnd ??= nextTurn(() => this.deliver());

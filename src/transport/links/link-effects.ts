@@ -8,7 +8,10 @@ import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';
 import type { LinkEventQueue } from './event-queue.ts';
 
-/** The longest delay of a Node timer. If the timer fires too early, the core sets it again. */
+/**
+ * The longest delay that `setTimeout` accepts. A longer delay is cut to this, which is harmless: the link core sets its
+ * timer again if it fires too early.
+ */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** A link and its current connection. */

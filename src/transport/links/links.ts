@@ -221,7 +221,8 @@ export class Links {
   }
 
   /**
-   * Sends a bulk transfer; see {@link SecureChannel.sendParcel}. If the link migrates, messages may overtake it.
+   * Sends a bulk transfer: already encrypted bytes that bypass the secure channel's framing and are not copied
+   * ({@link SecureChannel.sendBulk}). If the link migrates to another connection, later messages may overtake them.
    * @returns `false` if there is no link
    */
   sendBulk(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
@@ -393,9 +394,9 @@ export class Links {
     if (peer === undefined || link === undefined) return;
     const arrival = link.order.received(id, message);
     if (arrival === 'next') return this.#deliver(peer, link, message);
-    // This message overtook earlier ones that are still on the link's previous connection, or it reuses a sequence
-    // number, which ends the link. An early message is buffered, and its connection is paused. Browsers cannot pause
-    // some connections, so the link also ends if the reorder buffer grows too large.
+    // The message is out of sequence. If it reuses a sequence number, end the link. Otherwise it has overtaken messages
+    // that are still on the link's previous connection, so it stays buffered, and its connection is paused. Browsers
+    // cannot pause some connections, so the link also ends if the reorder buffer grows too large.
     if (arrival === 'again' || link.order.earlyBytes > this.#options.limits.maxStalledBytes)
       return this.#call({ type: 'DisconnectRequested', peer, reason: LOST });
     channel?.hold(true);
@@ -415,8 +416,8 @@ export class Links {
   }
 
   /**
-   * Applies a change to a peer's reorder buffer. If messages were lost with a connection, ends the link, so that both
-   * sides learn of the loss.
+   * Updates the buffer that keeps a link's messages in order while the link moves between connections. If it turns out
+   * that messages were lost with a closed connection, this ends the link, so that both sides learn of the loss.
    */
   #reorder({ channel }: OpenConnection, change: (order: ReorderBuffer) => void): void {
     const peer = channel?.peer;

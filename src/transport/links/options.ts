@@ -25,7 +25,8 @@ export interface LinkEvents {
    */
   onMessage(peer: PeerId, message: Uint8Array): void;
   /**
-   * Delivers a piece of a bulk transfer (`sendParcel`), of which `leftBytes` remain. The receiver may retain the bytes.
+   * Delivers the next piece of a bulk transfer, a large run of bytes that the peer sent with `sendBulk` instead of as a
+   * message. `leftBytes` of the transfer are still to come. The receiver may retain the bytes.
    */
   onBulkPiece(peer: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** We refused an inbound connection. */

@@ -22,7 +22,10 @@ const CARRY_OVER_MS = 1;
 interface Reader {
   readonly connection: Connection;
   readonly isFriend: () => boolean;
-  /** Deferred deliveries, oldest first. They are few, because the connection is paused. */
+  /**
+   * The deliveries of this connection's received messages that were put off to a later event-loop turn, oldest first.
+   * They stay few, because the connection is paused while any of them waits.
+   */
   readonly waiting: (() => void)[];
   /** The time spent handling this connection's messages during the event-loop turn whose number is in `turn`. */
   usedMs: number;

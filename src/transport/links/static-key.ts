@@ -6,8 +6,8 @@ import type { NetworkKey } from '../channel/version-negotiation.ts';
 import type { Identity } from '../identity.ts';
 
 /**
- * The age at which the Noise static key and its certificate are replaced. A certificate is valid for seven days, so no
- * peer's clock finds ours too old.
+ * The age at which the Noise static key and its certificate are replaced: one day. A certificate is valid for seven
+ * days, so even a peer whose clock is days ahead does not see it as expired.
  */
 const RENEW_AFTER_MS = 24 * 60 * 60 * 1000;
 

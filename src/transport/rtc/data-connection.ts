@@ -1,7 +1,7 @@
 /**
  * A connection over a WebRTC data channel, in Node and in browsers. Data channels cannot be paused, so this adds
  * credit-based flow control: each end may have {@link WINDOW_BYTES} in flight that the other has not read. Binary
- * messages are payload. A text message is a window update (a number of bytes read), or {@link BYE}.
+ * messages are payload. A text message is a window update (a number of bytes read), or the end-of-stream marker.
  */
 import { nextTurn, unref } from '#platform';
 import { assert } from '../../base/errors.ts';
@@ -15,7 +15,9 @@ const HEAD_BYTES = 64;
 const REPORT_BYTES: number = WINDOW_BYTES / 4;
 /** The end-of-stream marker: the sender sends nothing more. */
 const BYE = 'bye';
-/** How long the other end may take to answer a {@link BYE}. */
+/**
+ * How long to wait for the other end to complete a graceful close, after this end has sent its end-of-stream marker.
+ */
 const CLOSE_TIMEOUT_MS = 10_000;
 
 /**
@@ -166,8 +168,8 @@ export class DataConnection implements Connection {
   }
 
   #onBye(): void {
-    // Both ends send the end-of-stream marker `BYE`. Only the end that has already sent its own closes the data channel
-    // now, because closing right after sending could lose the marker.
+    // The other end's end-of-stream marker has arrived. If this end has already sent its own, close the data channel.
+    // Otherwise send it now and let the other end close, because closing right after sending could lose the marker.
     if (this.#saidBye) this.#channel.end();
     else this.#channel.send(BYE);
     unref(setTimeout(() => this.#channel.end(), CLOSE_TIMEOUT_MS));

@@ -27,7 +27,10 @@ export interface EndpointDescription {
 export interface HolePunchOptions {
   /** STUN servers, by name or IP address. They are other hearsay nodes. */
   readonly stun: readonly Candidate[];
-  /** The host to report as the new connection's `remoteHost`, so that limits per address range apply to it. */
+  /**
+   * The host that the hole-punched connection will report as its remote end. Limits on the number of connections from
+   * one IP address range are counted by this host.
+   */
   readonly remoteHost: string;
   /** The WebRTC offer (ICE and DTLS parameters) that the other peer sent. Without one, this node makes the offer. */
   readonly offer?: EndpointDescription;

@@ -1,6 +1,7 @@
 /**
- * A UDP proxy for one caller of an `rtc://` port. The caller's native WebRTC endpoint binds to loopback only, and
- * exchanges the caller's packets through this proxy's socket. I/O adapter.
+ * A UDP proxy for one remote peer (the caller) that dials this node's `rtc://` address. For each caller, this node
+ * opens a WebRTC endpoint of the native library `node-datachannel`, bound to loopback only. The proxy forwards packets
+ * between that local endpoint and the node's public UDP port. I/O adapter.
  */
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
@@ -8,37 +9,37 @@ import type { Caller, UdpSender } from './source-address-validation.ts';
 import type { DataConnection } from './data-connection.ts';
 
 export const LOOPBACK = '127.0.0.1';
-/** How long a validated caller may take to open its data channel. */
+/** How long a dialling peer may take to open its WebRTC data channel, once it has proved its source address. */
 const OPEN_TIMEOUT_MS = 5_000;
 /** How long the proxy outlives its connection, to forward the last packets. */
 const LINGER_MS = 500;
 /** The DTLS content type of handshake records, which is their first byte. */
 const DTLS_HANDSHAKE = 22;
 /**
- * The delay before the first DTLS handshake packet is sent again. One caller in ten is not ready for the first copy,
- * and the native endpoint would retransmit only after a second.
+ * The delay after which the proxy sends the local WebRTC endpoint's first DTLS handshake packet a second time. One
+ * dialling peer in ten is not ready for the first copy, and the endpoint itself would retransmit only after a second.
  */
 const DTLS_RESEND_MS = 50;
 
 export interface LoopbackProxyPort {
   toCaller(packet: Buffer): void;
-  /** The proxy's socket is bound, so the native endpoint can be opened. */
+  /** Called when the proxy's socket is bound, so that the local WebRTC endpoint behind the proxy can be opened. */
   ready(): void;
   over(): void;
 }
 
 export class LoopbackProxy {
   readonly caller: Caller;
-  /** The connection, once the native endpoint exists. */
+  /** The connection to the dialling peer. It is set once a local WebRTC endpoint has been opened for that peer. */
   connection: DataConnection | undefined;
   isOpen = false;
   isOver = false;
   readonly #port: LoopbackProxyPort;
   readonly #socket: Socket;
   readonly #timeout: NodeJS.Timeout;
-  /** The port of the native endpoint, learned from its first packet. */
+  /** The loopback UDP port of the local WebRTC endpoint behind this proxy, learned from the first packet it sends. */
   #nativePort: number | undefined;
-  /** The caller's latest packet, held until the native endpoint's port is known. */
+  /** The dialling peer's latest packet, held until the proxy knows the port of the local WebRTC endpoint. */
   #packet: Buffer;
   #hasResent = false;
 
@@ -73,7 +74,7 @@ export class LoopbackProxy {
     else this.connection.lost();
   }
 
-  /** Closes the proxy, because the native endpoint has closed or will never open. */
+  /** Closes the proxy, because the local WebRTC endpoint behind it has closed or will never open. */
   end(): void {
     if (this.isOver) return;
     this.isOver = true;

@@ -24,7 +24,10 @@ export const loadNative: () => Promise<Library> = lazily(async () => {
 
 const CONFIG = { disableAutoNegotiation: true, maxMessageSize: 65_536 };
 
-/** Opens a native endpoint. @param own its ICE username fragment and password, random by default */
+/**
+ * Opens a WebRTC endpoint (a peer connection with one data channel) with the native library `node-datachannel`.
+ * @param own the endpoint's ICE username fragment and password, random by default
+ */
 export function openNative(
   { PeerConnection }: Library,
   { remoteHost, stun, onOpen, onLost }: EndpointOptions,

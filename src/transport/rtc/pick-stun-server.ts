@@ -9,8 +9,9 @@ import { readSuccess, TRANSACTION_BYTES, writeBindingRequest } from './stun.ts';
 const TIMEOUT_MS = 500;
 
 /**
- * The first of the servers to answer a binding request, or all if none does. The native library asks only one server,
- * picked at random, and a router may not forward the request to that one.
+ * Returns the first of the STUN servers to answer a binding request, or all of them if none does. Given a list, the
+ * WebRTC library `node-datachannel` asks only one server, picked at random, and that one may be unreachable behind its
+ * router.
  */
 export async function firstStunServer(servers: readonly Candidate[]): Promise<readonly Candidate[]> {
   if (servers.length < 2) return servers;

@@ -32,14 +32,15 @@ export interface UdpSender {
 /** The ICE credentials that a caller stated in its first packet. */
 export interface Caller extends UdpSender {
   /**
-   * The ICE username fragment that the caller uses for this node. It consists of the caller's ICE password in hex,
-   * followed by `/wait` or `/to/<reservation id>` if the caller wants to use this node as a circuit relay.
+   * The ICE username fragment by which the dialling peer addresses this node. There is no signalling, so the dialler
+   * uses it to carry its own ICE password in hex, followed by `/wait` or `/to/<reservation id>` if it wants to use this
+   * node as a circuit relay.
    */
   readonly called: string;
   readonly name: string;
   readonly password: string;
   readonly relayPath: string;
-  /** The caller's latest packet, which is still unanswered. */
+  /** The latest ICE connectivity check (a STUN packet) from the dialling peer, which this node has not answered yet. */
   readonly packet: Buffer;
 }
 
@@ -99,8 +100,9 @@ export function keyOf({ host, port }: UdpSender): string {
 }
 
 /**
- * Whether another caller from this host may open a connection. If all slots are taken, evicts the oldest caller of the
- * address range with the most.
+ * Whether one more dialling peer at `host` may start to open a connection. It may not if its IP address range already
+ * has too many connections opening. If the limit for all ranges together is reached, this makes room by cancelling the
+ * oldest attempt of the range that has the most.
  */
 export function makeRoom(opening: readonly { readonly caller: Caller; cancel(): void }[], host: string): boolean {
   const rangeOf = ({ caller }: { readonly caller: Caller }): string => hostPrefix(caller.host);

@@ -62,8 +62,8 @@ export class UdpMultiplexer {
     const caller = this.reception === undefined ? undefined : this.#validator.received(packet, from);
     if (caller === undefined) return;
     const proxies = [...this.#proxies.values()];
-    // A caller with several network interfaces sends the same ICE connectivity check from each of its addresses. Only
-    // the first address gets a loopback proxy, and so a connection.
+    // A dialling peer with several network interfaces sends the same ICE connectivity check from each of its addresses.
+    // Open a connection only for the first of those addresses.
     if (
       proxies.some((other) => other.caller.called === caller.called) ||
       !makeRoom(
@@ -93,7 +93,8 @@ export class UdpMultiplexer {
     if (this.reception === undefined) return proxy.end();
     const { onConnection, onVisitor } = this.reception;
     if (relayPath === '' || onVisitor === undefined) return void this.#connect(proxy, onConnection);
-    // `refuse` does nothing: a refused caller gets no response, and its dial times out.
+    // The peer has dialled this node as a circuit relay, so the relay decides whether to admit it. A refusal sends
+    // nothing: the peer gets no response, and its dial times out.
     onVisitor({
       path: relayPath,
       remoteHost: host,
@@ -102,7 +103,10 @@ export class UdpMultiplexer {
     });
   }
 
-  /** Opens a native endpoint for a caller. @returns `undefined` if the system lacks the resources */
+  /**
+   * Opens a local WebRTC endpoint, bound to loopback, for the dialling peer whose packets `proxy` forwards.
+   * @returns the connection, or `undefined` if the system lacks the resources
+   */
   #connect(proxy: LoopbackProxy, onOpen: (connection: Connection) => void): Connection | undefined {
     const { certificate, key } = this.certificate;
     const { host, called, name, password } = proxy.caller;
@@ -116,7 +120,8 @@ export class UdpMultiplexer {
       proxy.opened();
       if (proxy.connection !== undefined) onOpen(proxy.connection);
     };
-    // The Noise handshake authenticates the caller, so its DTLS fingerprint is a placeholder.
+    // Make up the dialler's WebRTC offer, since there is no signalling. Its DTLS fingerprint is unknown, and zeros
+    // stand in for it. That is safe, because the Noise handshake authenticates the dialler afterwards.
     const offer = {
       name,
       password,

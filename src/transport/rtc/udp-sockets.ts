@@ -12,8 +12,8 @@ import type { UdpSender } from './source-address-validation.ts';
 import { ignore, reply } from './loopback-proxy.ts';
 
 /**
- * The most local addresses that get a socket of their own (our choice: the likeliest addresses come first, and most of
- * the others belong to containers).
+ * The most IP addresses of this machine that each get a UDP socket (our choice: the addresses that peers are likeliest
+ * to reach are bound first, and most further ones belong to the virtual networks of containers).
  */
 const MAX_OWN = 16;
 

@@ -7,8 +7,9 @@ import type { Address } from '../address/address.ts';
 export const SUBPROTOCOL = 'hearsay.v1';
 
 /**
- * The longest WebSocket frame to send. Some proxies cut a connection at long frames, those of large clouds at 32 KiB.
- * Node fragments longer messages. Browsers and Bun cannot fragment, so their messages stay this short.
+ * The longest WebSocket frame to send. Some HTTP proxies close a connection that carries long frames; those of large
+ * cloud providers do so at 32 KiB. In Node, a longer message is split into several frames. Browsers and Bun cannot
+ * split one, so they send no message longer than this.
  */
 export const MAX_WS_FRAME_BYTES: number = 16 * 1024;
 

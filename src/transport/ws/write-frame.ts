@@ -1,6 +1,7 @@
 /**
- * Writes a WebSocket frame (RFC 6455, 5.2) with one plain write. `ws` would cork the socket and write two buffers.
- * Without compression it queues nothing, so these frames and its own stay in order.
+ * Writes a WebSocket frame (RFC 6455, 5.2) directly to the socket with one write, where the `ws` package would cork the
+ * socket and write two buffers. The package still writes other frames to the same socket. With compression off it never
+ * queues them, so all frames stay in order.
  */
 import type { Duplex } from 'node:stream';
 

@@ -275,8 +275,9 @@ function bind(server: Server, at: Address): Promise<void> {
 }
 
 /**
- * Dials the IP addresses of a host name with Happy Eyeballs. Node's own version gives up each address but the last
- * after 250 ms, which no distant host can meet, and the last may be an IPv6 address on a network without IPv6.
+ * Dials the IP addresses of a host name with Happy Eyeballs (RFC 8305). Node's built-in implementation will not do: it
+ * abandons each address except the last after 250 ms, which is too short for a distant host, and the last may be an
+ * IPv6 address on a network without IPv6.
  */
 async function dialName(
   ws: typeof Ws,
