@@ -67,7 +67,10 @@ export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
   return maxHops as number;
 }
 
-/** The least `hops` with which proxy passing hides an author. See test/rules.md#pass-needs-hops. */
+/**
+ * The lowest hop limit with which proxy passing hides an author. With a limit of 1, only the proxy's friends would
+ * receive the message (test/rules.md#pass-needs-hops).
+ */
 export const MIN_HOPS_TO_PASS = 2;
 
 /**
@@ -111,8 +114,8 @@ function configFields(given: unknown, maxHops: number): Partial<GossipConfig> {
 }
 
 /**
- * Throws if `pass` is on with too few `hops`.
- * @param change decides which field the error names
+ * Throws if proxy passing (`pass`) is on while the hop limit is below `least`.
+ * @param change the fields that are being changed, so that the error can blame either `hops` or `pass`
  */
 function expectRoomToPass(
   change: Partial<GossipConfig>,
@@ -229,7 +232,10 @@ function isSame(one: unknown, other: unknown): boolean {
   return one === other || (labelOf(one) !== undefined && labelOf(one) === labelOf(other));
 }
 
-/** Copies and freezes a `{ label }`, so that the caller cannot change it afterwards. */
+/**
+ * Copies and freezes a `hear` or `tell` policy of the form `{ label }`, so that the caller cannot change it afterwards.
+ * Any other value is returned as it is.
+ */
 function frozen(value: unknown): unknown {
   const label = labelOf(value);
   return label === undefined ? value : Object.freeze({ label });

@@ -52,9 +52,9 @@ type Fact = Extract<Sign, { type: 'fact' }>;
 const NO_EFFECTS: readonly Effect[] = [];
 const CHOSEN: Effect = { type: 'report', report: { type: 'chosen' } };
 /**
- * The most ids in `#published`, the list of rumors that this node has just published. Before a received rumor is
- * delivered, a scan of that list replaces a second duplicate check in the seen-set (our choice: scanning this many ids
- * is still faster than the seen-set).
+ * The most ids in `#published`, a list of the rumors that this node has just published. Before a received rumor is
+ * delivered, that list is scanned for a duplicate, which saves a lookup in the seen-set (our choice: scanning this many
+ * ids is still faster than the lookup).
  */
 const MAX_PUBLISHED = 16;
 
@@ -65,10 +65,12 @@ export class GossipRun {
   readonly #intake: RumorValidator;
   readonly #unreadableHeld: readonly string[];
   /**
-   * A version stamp that lets {@link receive} skip a second duplicate check in the seen-set. A rumor that is new when
-   * it arrives records the current stamp. If the stamp is unchanged when the rumor is delivered, the rumor is still
-   * new, unless this node has published it meanwhile, which the short list `#published` shows. Every input of the
-   * gossip core replaces the stamp, except a received rumor and a publication that fits into that list.
+   * An optimisation that saves looking a rumor up in the seen-set twice, on arrival and again on delivery to the agent.
+   *
+   * This token is replaced whenever the gossip core handles an input that might mark a waiting rumor as seen. A new
+   * rumor stores the token on arrival, and needs no second lookup if the token is the same on delivery. Two frequent
+   * inputs leave the token unchanged: receiving a rumor, and publishing one. The ids of published rumors go into the
+   * short list `#published` instead, which delivery checks; the token is replaced when that list is full.
    */
   #since: object = {};
   #published: RumorId[] = [];
@@ -78,11 +80,14 @@ export class GossipRun {
    * running here.
    */
   readonly #followed: readonly Effect[];
-  /** The bowl of `onInit`. In that event, `configure` sets defaults and does not count as the user's choice. */
+  /**
+   * The bowl that was passed to the agent's `onInit`, kept to recognise that event. A config change that the agent
+   * makes in `onInit` only sets defaults, so it must not override what the user chose on another device.
+   */
   #firstBowl: Bowl | undefined;
   /**
-   * The warnings last reported to the app that another of the user's devices may trust more people than this one. Each
-   * is identified by its name and peer, so that none is reported twice.
+   * The warnings that the app has already been given, as "<event name> <peer id>", so that none is reported twice. Each
+   * warns that another of the user's devices lacks or ignores the user's blocked peers or gossip config.
    */
   #warned: readonly string[] = [];
 
@@ -145,7 +150,10 @@ export class GossipRun {
       : this.#forward(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
   }
 
-  /** Admits or refuses a subscriber, and lets the inner agent greet it: test/rules.md#subscribers. */
+  /**
+   * Admits or refuses a peer that asks to subscribe. On admission, the inner agent's `onWatch` may return rumors for
+   * that peer alone. See test/rules.md#subscribers.
+   */
   watch(path: Path, bowl: Bowl): Effects {
     if (!isReserved(path)) return this.#forward(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
     const peer = bowl.src;
@@ -239,7 +247,7 @@ export class GossipRun {
 
   /**
    * Forwards the inner agent's effects to the host, after the wrapper's `own` effects.
-   * @param serving the new subscriber, if the effects come from the `onWatch` that greets it
+   * @param serving the peer that is subscribing, if the effects come from the agent's `onWatch` for that peer
    */
   #forward(effects: Effects, bowl: Bowl, own?: (bowl: Bowl) => readonly Effect[], serving?: PeerId): Effects {
     if (effects === undefined) return own?.(bowl) ?? NO_EFFECTS;
@@ -284,8 +292,9 @@ export class GossipRun {
   }
 
   /**
-   * Handles `app.publish`. It is refused while `hops` is 0, since the message would go nowhere. A handler's message is
-   * silently not sent in that case, because the handler's other effects must still apply.
+   * Handles `app.publish`, which is refused while the hop limit is 0, since the message would go nowhere. By contrast,
+   * a message that an agent's handler returns is then dropped silently, because a refusal would also cancel that
+   * handler's other effects.
    */
   #publish(message: Effect, bowl: Bowl): Effects {
     if (bowl.src !== bowl.our) return refuse('forbidden');
@@ -306,8 +315,9 @@ export class GossipRun {
   }
 
   /**
-   * Applies a config change by the user, and gives each field a new version for the merge across the user's devices.
-   * Setting a field to its current value also does, so that it overrules the other devices' choices.
+   * Applies a config change by the user. Each given field gets a new version number, because the newest version wins
+   * when the user's devices merge their configs. That includes a field set to its current value, so that it too
+   * overrules the choices made on other devices.
    */
   #choose(given: Partial<GossipConfig>, bowl: Bowl): readonly Effect[] {
     const isDefault = bowl === this.#firstBowl;
@@ -347,7 +357,8 @@ export class GossipRun {
     // Check again whether the author is blocked. The user may have blocked them since the rumor arrived, while it
     // waited for the agent, was set aside as unreadable, or was held for proxy passing.
     if (by !== undefined && bowl.trust?.isBlocked(by) === true) return own(bowl);
-    // If no linked devices are known for a pal, the pal's peer id also serves as the id of the person.
+    // Find the person who owns the device that signed the rumor. If the user added that device as a pal but its owner
+    // is unknown, the device's peer id serves as the person's id.
     const person = by && (bowl.trust?.personOf?.(by) ?? (this.#core.isTarget(by) ? by : undefined));
     const proof = by === undefined ? undefined : { by, ...(person !== undefined && { person }) };
     const received: Effect =

@@ -22,7 +22,10 @@ export interface WrappedRun {
 export interface Wrapped {
   readonly inner: Agent;
   readonly code: StaticSettings;
-  /** Set if `withGossip` wraps an object. `inner` is then the agent that was generated for it. */
+  /**
+   * The object and its options, if `withGossip` was given a plain object instead of an agent. The field `inner` then
+   * holds the agent that was generated for that object.
+   */
   readonly target: CheckedObject | undefined;
 }
 

@@ -36,7 +36,10 @@ export function readConfig(bowl: Bowl): GossipConfig {
  */
 const readers = new WeakMap<object, () => GossipConfig>();
 
-/** Registers the function that {@link readConfig} calls for the agent whose `bowl.run` is `run`. */
+/**
+ * Registers the function through which {@link readConfig} gets a running agent's gossip config.
+ * @param run the agent's `bowl.run`, a token that identifies it until it stops or restarts
+ */
 export function provideConfig(run: object, read: () => GossipConfig): void {
   readers.set(run, read);
 }

@@ -248,8 +248,7 @@ export class GossipCore<Body> {
   }
 
   /**
-   * Passes the settings for forwarding that follow from the gossip config to the exchange, and reports the config to
-   * the app.
+   * Puts the gossip config into effect: tells the exchange how to forward rumors under it, and reports it to the app.
    */
   #useConfig(): void {
     const { config, given, maxHops } = this.#context;

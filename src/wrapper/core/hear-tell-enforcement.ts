@@ -13,7 +13,7 @@ const KICKED_RETRY_MS = 15_000;
 
 export class HearTellEnforcement<Body> {
   readonly #context: GossipContext<Body>;
-  /** Known peers whose subscription the policy refused or ended. */
+  /** The pals and overlay neighbours whose subscription to this node the `tell` policy refused or ended. */
   readonly #refused: Set<PeerId> = new Set();
   /**
    * For each peer, when this node last resubscribed at once after the peer had ended its subscription. This time
@@ -25,7 +25,7 @@ export class HearTellEnforcement<Body> {
     this.#context = context;
   }
 
-  /** The pals and neighbours whose subscription the policy refused or ended. */
+  /** Lists the pals and overlay neighbours whose subscription to this node the `tell` policy refused or ended. */
   refusedPals(): readonly PeerId[] {
     return [...this.#refused];
   }

@@ -15,7 +15,10 @@ export interface HeldRumor<Body> {
   deadlineMs: number;
   /** The hops that the rumor will have left at its receivers. */
   hops: number;
-  /** The peer that passed the rumor here. It is this node's id for its own rumors, and after a restart. */
+  /**
+   * The peer that handed the rumor to this node as a proxy. It is this node's own id if this node wrote the rumor, or
+   * restored it from disk after a restart.
+   */
   from: PeerId;
   /** The proxy to which the rumor was passed. */
   successor: PeerId | undefined;
@@ -76,7 +79,10 @@ export class HeldRumors<Body> {
     return this.#rumors.get(id);
   }
 
-  /** Whether there is room for another rumor of this size. With 0, whether the held rumors are within the limits. */
+  /**
+   * Whether this node has room to hold one more rumor of this size for proxy passing. With `bytes` 0, it only checks
+   * that the rumors already held are within the limits.
+   */
   fits(bytes: number): boolean {
     const { maxHeld, maxHeldBytes } = this.#limits;
     return this.#rumors.size + Math.sign(bytes) <= maxHeld && this.#bytes + bytes <= maxHeldBytes;
@@ -97,7 +103,10 @@ export class HeldRumors<Body> {
     return this.fits(bytes) && count <= Math.ceil(maxHeld * SHARE) && held <= maxHeldBytes * SHARE;
   }
 
-  /** The next rumor to evict: the oldest that came from a peer, or else the oldest. */
+  /**
+   * The held rumor to evict when there are too many: the oldest that came from a peer or, if all are this node's own,
+   * the oldest of those.
+   */
   surplus(our: PeerId): HeldRumor<Body> | undefined {
     for (const rumor of this.#rumors.values()) if (rumor.from !== our) return rumor;
     return this.#rumors.values().next().value;

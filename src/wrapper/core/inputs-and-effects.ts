@@ -31,7 +31,10 @@ export type Timer =
   | { readonly of: 'overlay' }
   /** Ends the embargo of a rumor held for proxy passing: this node publishes it, unless another node has done so. */
   | { readonly of: 'embargo'; readonly id: RumorId }
-  /** Ends the random delay of a rumor held for proxy passing: the rumor goes to a proxy, or is published. */
+  /**
+   * The timer for the short random delay that hides a rumor's author in proxy passing. When it fires, the rumor goes to
+   * a proxy, or is published.
+   */
   | { readonly of: 'leave'; readonly id: RumorId };
 
 /** The result of checking a rumor against its schema. */
@@ -76,7 +79,7 @@ export type Input<Body> =
       readonly seen: Seen | undefined;
       readonly body: Body;
     }
-  /** The config is changed. `configChange` has validated `change`. */
+  /** The gossip config is changed at run time. `change` has the new values, and the caller has already validated it. */
   | { readonly type: 'Configured'; readonly change: Partial<GossipConfig> }
   /** A rumor that came over a link reaches the agent. `hops` are those that it has left at this node. */
   | {
@@ -126,11 +129,17 @@ export type GossipEffect<Body> =
   | { readonly type: 'Watch'; readonly peer: PeerId }
   | { readonly type: 'Leave'; readonly peer: PeerId }
   | { readonly type: 'SetTimer'; readonly timer: Timer; readonly delayMs: number }
-  /** Timers outlive the process and count against a limit, so useless ones are cancelled. */
+  /**
+   * Cancels a timer that is no longer needed. That matters because the host saves timers across restarts, and limits
+   * how many an agent may have.
+   */
   | { readonly type: 'CancelTimer'; readonly timer: Timer }
   /** Ends all of a peer's subscriptions to this node's rumors. */
   | { readonly type: 'Kick'; readonly peer: PeerId; readonly reason: string }
-  /** Evaluates the watches that this node refused again, since `tell` may allow them now: those of `peer`, or all. */
+  /**
+   * Has the host re-evaluate the subscription requests that this node refused, since `tell` may allow them now. It
+   * applies to the requests of `peer`, or to all if no peer is given.
+   */
   | { readonly type: 'Reconsider'; readonly peer?: PeerId }
   /** Refuses the watch or the poke being served. */
   | { readonly type: 'Refuse'; readonly reason: string }
@@ -154,9 +163,12 @@ export type GossipEffect<Body> =
       readonly isPublic: boolean;
     }
   /**
-   * Sends a rumor to all subscribers. `from` is the peer that passed it to this node as a proxy, or this node itself.
-   * `had`: the local agent already has the rumor; otherwise it comes back to the core as the input `RumorHeard`.
-   * `isHidden`: peers must not be able to tell it from a forwarded rumor.
+   * Sends a rumor to all subscribers.
+   *
+   * - `from` is the peer that handed the rumor to this node as a proxy, or else this node's own id.
+   * - `had` is true if the local agent already has the rumor. If false, the rumor is also delivered locally, as if it
+   *   had come from a peer.
+   * - `isHidden` is true if peers must not be able to tell the rumor from one that this node only forwards.
    */
   | {
       readonly type: 'Publish';

@@ -1,6 +1,7 @@
 /**
- * The state of this node's subscriptions to the peers that `hear` allows. A lost link or a refusal does not end one:
- * the host subscribes again, or the peer accepts later. Sans-I/O.
+ * The state of this node's subscriptions to the peers that `hear` allows. A subscription outlasts a lost link, since
+ * the host renews it after reconnecting. It also outlasts a refusal, since the request stays open and the peer may
+ * accept it later. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 
@@ -16,7 +17,10 @@ export class OutgoingWatches {
     return this.#states.keys();
   }
 
-  /** Whether this node has an open watch at the peer, which may have refused it for now. */
+  /**
+   * Whether this node has asked to subscribe to the peer, and that request still stands. A refused request also stands,
+   * because the peer may accept it later.
+   */
   watches(peer: PeerId): boolean {
     return this.#states.get(peer) === 'watching';
   }
@@ -48,8 +52,9 @@ export class OutgoingWatches {
   }
 
   /**
-   * Notes an attempt to resubscribe to a peer that had ended this node's subscription.
-   * @returns whether to go ahead: false if `hear` no longer allows the peer, or if this node has already resubscribed
+   * Marks this node as subscribing again to a peer that had ended its subscription.
+   * @returns whether the caller should send the request: false if `hear` no longer allows the peer, or if this node has
+   *   already resubscribed
    */
   retry(peer: PeerId): boolean {
     const waits = this.#states.get(peer) === 'kicked';

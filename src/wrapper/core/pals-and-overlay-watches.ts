@@ -1,6 +1,7 @@
 /**
- * Subscribes to the two local sources of peers: the pals agent, and the topic's overlay. See test/rules.md#w24 and
- * test/rules.md#w25. Sans-I/O.
+ * Keeps the gossip core informed of the peers that it may gossip with. It subscribes to two lists on this node: the
+ * user's pals, and the neighbours in the topic's HyParView overlay. See test/rules.md#w24 and test/rules.md#w25.
+ * Sans-I/O.
  */
 import type { GossipConfig } from '../config.ts';
 import type { HearTellEnforcement } from './hear-tell-enforcement.ts';
@@ -21,7 +22,7 @@ export class PalsAndOverlayWatches<Body> {
    * subscription to them.
    */
   readonly #palsRetries: Set<PalsList> = new Set();
-  /** The watch of the overlay was refused, and its retry timer is running. */
+  /** True if the subscription to this node's list of overlay neighbours was refused, and a timer will retry it. */
   #overlayRetry = false;
 
   constructor(context: GossipContext<Body>, audience: HearTellEnforcement<Body>) {
@@ -77,8 +78,8 @@ export class PalsAndOverlayWatches<Body> {
     this.joinOverlay();
   }
 
-  // Timers outlive the process, so a retry timer from before a restart may fire. `retryPals` and `retryOverlay` ignore
-  // such a timer.
+  // The host saves timers across restarts, so a retry timer from before a restart may still fire. The two methods below
+  // therefore subscribe again only if a retry was scheduled since the agent last started.
 
   retryPals(list: PalsList): void {
     if (this.#palsRetries.delete(list)) this.#context.emit({ type: 'WatchPals', list });
@@ -89,8 +90,8 @@ export class PalsAndOverlayWatches<Body> {
   }
 
   /**
-   * Empties the list of targets or leeches while it is not watched, because removals of pals are missed then. Unlike in
-   * Urbit, no peer counts as a pal until the pals agent names it again.
+   * Empties the gossip core's copy of the targets or leeches while it has no subscription to that list, because it
+   * would miss the removal of a pal. Unlike in Urbit, no peer counts as a pal until a new subscription lists it again.
    */
   #forgetPals(list: PalsList): void {
     for (const peer of this.#context.peers.clear(list)) this.#audience.review(peer);

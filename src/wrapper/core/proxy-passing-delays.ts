@@ -5,9 +5,10 @@
 import type { Random } from '../../base/random.ts';
 
 /**
- * The embargo, for which a node holds a passed rumor before it publishes the rumor itself, lasts 5 s plus 15 s on
- * average, and 110 s at most (our choice: when it ends, this node asks the exchange which peers have sent the rumor
- * meanwhile, and the exchange may forget that after 120 s).
+ * After passing a rumor to a proxy, a node waits for a random time (the embargo) before it publishes the rumor itself.
+ * The wait is 5 s plus a random part that averages 15 s, and 110 s at most (our choice). The maximum is below 120 s
+ * because at the end the node checks which peers have sent it the rumor meanwhile, and the exchange may forget that
+ * after 120 s.
  */
 export const EMBARGO_MIN_MS = 5_000;
 export const EMBARGO_MEAN_MS = 15_000;
@@ -27,7 +28,7 @@ export function embargoMs(random: Random): number {
   return Math.min(EMBARGO_MAX_MS, EMBARGO_MIN_MS + exponentialMs(random, EMBARGO_MEAN_MS));
 }
 
-/** Draws the delay of an outgoing rumor, in whole ms. */
+/** Draws the random delay by which proxy passing holds back an outgoing rumor to hide its author, in whole ms. */
 export function leaveMs(random: Random): number {
   return Math.min(LEAVE_MAX_MS, exponentialMs(random, LEAVE_MEAN_MS));
 }

@@ -127,10 +127,12 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Ends proxy passing for a held rumor once a flooded copy of it arrives. A copy from this node's own proxy is ignored
-   * if it has less than half of the held rumor's hops, because the proxy may have sent it to nobody else. With at least
-   * half, forwarding that copy spreads the rumor far enough (our choice: if the copy needed all the hops, one author in
-   * ten would time out and publish its own rumor; with half, one in 200 does).
+   * Stops holding a rumor for proxy passing once a flooded copy arrives, which shows that it was published.
+   *
+   * The exception is a copy that comes from the proxy to which this node passed the rumor, and has less than half of
+   * the rumor's hops left. That proxy may have sent it to nobody else, and forwarding such a copy would not spread it
+   * far enough. Half is our choice: if the copy had to have all its hops, one author in ten would time out and publish
+   * its own rumor; with half, one in 200 does.
    */
   publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
     const rumor = this.#held.get(id);
@@ -215,8 +217,8 @@ export class ProxyPassing<Body> {
     rumor.from = from;
     rumor.hops = Math.max(rumor.hops, hops);
     rumor.tried.add(from);
-    // Write the rumor to disk as if it were new. Otherwise the acknowledgement to the sender would come sooner, and
-    // reveal that this node already held the rumor.
+    // This node already holds the rumor that was just passed to it, but saves it again as if it were new. Without the
+    // disk write, the acknowledgement would leave sooner, and so tell the sender that this node already held the rumor.
     this.#save(rumor);
     this.#leaveLater(rumor);
   }

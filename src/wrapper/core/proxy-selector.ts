@@ -31,8 +31,9 @@ export const EPOCH_SPREAD_MS = 60_000;
  */
 export const DIFFUSERS_ONE_IN = 5;
 /**
- * The most peers in each of the maps of refusals, failures and routes (our choice: more than a node has links to). The
- * bound is needed because with `tell: 'anybody'` strangers can be proxies.
+ * The most peers in each of three maps: those that refused to be a proxy, those that failed as one, and those whose
+ * rumors have a fixed next proxy (our choice: more than a node has links to). The bound is needed because with `tell:
+ * 'anybody'` strangers can be proxies.
  */
 export const MAX_REMEMBERED = 1_000;
 
@@ -41,8 +42,8 @@ interface Epoch {
   readonly endMs: number;
   readonly diffuses: boolean;
   /**
-   * The next proxy for each peer that rumors come from, and under this node's id for its own rumors. When the map is
-   * full, a new peer's route is not remembered, so no peer can evict this node's own route.
+   * Maps each peer that passes rumors to this node to the proxy that gets those rumors next. This node's id maps to the
+   * proxy for its own rumors. A full map takes no further peers, so that they cannot displace that entry.
    */
   readonly successors: Map<PeerId, PeerId>;
 }
@@ -115,9 +116,9 @@ export class ProxySelector<Body> {
     if (stands && !tried.has(fixed)) return fixed;
     const chosen = this.#palsFirst(candidates.filter((peer) => !tried.has(peer)));
     const hasRoom = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
-    // Make the chosen peer the fixed proxy for all of this sender's rumors, unless the sender already has a usable
-    // fixed proxy. In that case the fixed proxy was skipped only because this rumor has already visited it, and the
-    // chosen peer replaces it for this one rumor.
+    // With `pass: 'stem'`, all rumors that come from the same peer go to the same next proxy. Remember the chosen proxy
+    // for that purpose, unless a usable one is already remembered. In that case the remembered proxy was skipped only
+    // because this rumor has already visited it, and the new choice applies to this one rumor.
     if (!stands && chosen !== undefined && hasRoom) epoch.successors.set(from, chosen);
     return chosen;
   }

@@ -52,9 +52,9 @@ export class RumorRoutingDecisions<Body> {
   relaying(id: RumorId, verdict: Verdict): Relaying {
     const { config, random } = this.#context;
     if (!isRelayed(verdict)) return NEVER;
-    // If this node also holds the rumor for proxy passing, forward the received copy even if it has no hops left. Its
-    // arrival may make this node drop the held rumor without publishing it, and this node's subscribers may not get the
-    // rumor from any other node.
+    // A flooded copy may arrive of a rumor that this node still holds for proxy passing. Forward that copy even if it
+    // has no hops left. This node may now drop the held rumor without ever publishing it, and its subscribers may have
+    // no other source for the rumor.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
     // Delay by at least 1 ms, so that peers cannot tell a forwarded rumor from this node's own. The exchange first
@@ -65,7 +65,7 @@ export class RumorRoutingDecisions<Body> {
 
   /**
    * Publishes a rumor of the local agent, or starts proxy passing for it.
-   * @param refused the pals that `tell` keeps out
+   * @param refused the pals that will not get the rumor because `tell` excludes them, for the report to the app
    */
   published({ id, body, bytes, hops: most = MAX_HOPS }: In<Body, 'Published'>, refused: readonly PeerId[]): void {
     const { config, given, our } = this.#context;

@@ -95,8 +95,8 @@ type RumorEffect = Extract<
 >;
 
 /**
- * Translates the gossip core's effects on rumors, such as publishing or delivering one, into host effects that only a
- * wrapper may return, and an ordinary agent may not.
+ * Translates one of the gossip core's effects on rumors, such as publishing or delivering one, into an effect for the
+ * host. These host effects are privileged: a wrapper may return them, but an app's own agent may not.
  */
 function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effect {
   switch (effect.type) {

@@ -1,6 +1,6 @@
 /**
- * Collects the rumors (first answers) with which an agent's `onWatch` greets a new subscriber. An answer whose data
- * cannot be sent is dropped and reported. Failing the event would refuse the subscription at every reconnection, so the
+ * Collects the rumors that an agent's `onWatch` returns for a new subscriber alone. A rumor whose data cannot be sent
+ * is dropped and reported to the app. Throwing instead would refuse the subscription at every reconnection, so that the
  * peer would get no new messages either.
  */
 import type { Bowl, Effect } from '../../base/agent.ts';
@@ -64,7 +64,10 @@ export class NewSubscriberRumors {
     return { type: 'report', report: { type: 'event', event } };
   }
 
-  /** Enforces `limits.maxQueuedBytes`, beyond which the host would kick the subscriber as a slow reader. */
+  /**
+   * Adds a rumor's size to the total queued for the new subscriber. Throws if the total would exceed
+   * `limits.maxQueuedBytes`, beyond which the host would end the subscription of what looks like a slow reader.
+   */
   #reserve(bytes: number): void {
     const { maxQueuedBytes } = this.#bowl.limits;
     if (this.#bytes + bytes > maxQueuedBytes)

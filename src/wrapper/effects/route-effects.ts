@@ -1,6 +1,7 @@
 /**
- * Routes the wrapped agent's effects: most go to the host unchanged, and some become inputs for the gossip core. See
- * test/rules.md#what-the-inner-agent-returns. Invalid effects throw here, because a step of the core cannot be undone.
+ * Routes the wrapped agent's effects: most go to the host unchanged, and some become inputs for the gossip core
+ * (test/rules.md#what-the-inner-agent-returns). An invalid effect throws here, before any input reaches the core,
+ * because changes to the core's state cannot be undone.
  */
 import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
@@ -34,7 +35,7 @@ export interface StaticSettings {
 /**
  * Validates the wrapped agent's effects, and sorts them into effects for the host and inputs for the gossip core.
  * @param current the config in effect, which the effects may change
- * @param serving the new subscriber, if the effects come from the `onWatch` that greets it
+ * @param serving the peer that is subscribing, if the effects come from the agent's `onWatch` for that peer
  * @throws HearsayError `HEARSAY_BAD_EFFECT` for a reserved name that the agent may not use, `HEARSAY_BAD_CONFIG`, and
  *   the errors of `marks.encode`
  */
@@ -67,7 +68,7 @@ export function routeEffects(
     }
     for (const one of routeFact(effect, settings, config, bowl)) {
       routed.push(one);
-      // Validate any subsequent change against the config that this one produces.
+      // If this effect changes the gossip config, the handler's later effects are validated against the new config.
       if ('input' in one && one.input.type === 'Configured') config = { ...config, ...one.input.change };
     }
   }
@@ -132,7 +133,8 @@ export function publication(
   { pass }: GossipConfig,
   bowl: Bowl,
 ): Input<Body> {
-  // Use a pooled buffer only without proxy passing, which would hold on to the buffer for too long.
+  // Encode the rumor into a buffer from the shared pool only if proxy passing is off. Proxy passing keeps a rumor in
+  // memory until it is published, which would tie up the pooled buffer for too long.
   const { id, body } = ownBody(effect, settings.marks, bowl, pass === false ? settings.encodeBehind : undefined);
   const bytes = body.bytes.length;
   const { hops } = effect;

@@ -28,13 +28,13 @@ export interface Call {
   readonly method: Mark;
   /** The payload as on the wire, so that the call can be sent to a new subscriber with its author's signature. */
   readonly payload: Uint8Array;
-  /** The proven author. Missing from calls that were made with `pass`. */
+  /** The call's author, proven by a signature. Absent if the author had proxy passing on, and so did not sign. */
   readonly by?: PeerId;
   /** The call had hops left at this node, so new subscribers may receive it. */
   readonly mayTravel: boolean;
   /**
-   * The user made the call with `hops: 0`. It is never sent to a new subscriber, not even on a device restored from a
-   * backup.
+   * Set if this device made the call while its hop limit was 0, which keeps calls local. Such a call is never sent to a
+   * later subscriber, not even by a device that was restored from this one's backup.
    */
   readonly isLocal?: true;
 }
@@ -46,7 +46,7 @@ export interface Call {
 export interface CallMessage {
   readonly count: number;
   readonly payload: Uint8Array;
-  /** The method's decoded argument, which the app's streams of rumors show. */
+  /** The decoded argument of the method call. The app sees it when it observes the published and received rumors. */
   readonly data?: unknown;
 }
 
@@ -63,8 +63,8 @@ export function byOrder(a: CallPosition, b: CallPosition): number {
 }
 
 /**
- * The codec of a wrapped object's calls. Nodes with and without `pass` can share an object, so it reads both signed and
- * unsigned calls.
+ * Encodes and decodes the method calls of an object under `withGossip`. It reads both signed and unsigned calls,
+ * because a node signs its calls only while proxy passing is off, and each node chooses that for itself.
  */
 export class CallCodec implements MarkCodec {
   readonly #schemas: ReadonlyMap<Mark, Schema>;

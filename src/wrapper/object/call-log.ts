@@ -54,9 +54,9 @@ interface SavedSnapshot extends Snapshot {
 export class CallLog {
   readonly #saved: Bowl['saved'];
   /**
-   * An index for detecting duplicates among the calls that snapshots cover. Those calls are stored in batches
-   * (segments), and `ids` has the ids from the first `segments` batches. It is filled only once a call arrives that
-   * sorts before the snapshot.
+   * The ids of the calls that the object's snapshot covers, for detecting duplicates among them. Those calls are stored
+   * in numbered batches, and `segments` counts the batches whose ids have been loaded so far. They are loaded only when
+   * a call arrives that sorts before the snapshot's last call.
    */
   readonly #index = { ids: new Set<string>(), segments: 0 };
 
@@ -98,8 +98,8 @@ export class CallLog {
   /** All calls, in order. */
   all(): readonly Call[] {
     const segments = Array.from({ length: this.#snapshot?.segments ?? 0 }, (_, number) => this.#segment(number));
-    // Drop duplicates: after a backup is restored into a directory that was in use, a call can be stored twice: in the
-    // batch that a snapshot wrote, and as a saved value of its own.
+    // Drop duplicates. If a backup is restored into a directory that was in use, a call can be stored twice: once in a
+    // batch of the calls that a snapshot covers, and once as a saved value of its own.
     const sorted = [...segments.flat(), ...this.unpacked()].sort(byOrder);
     return sorted.filter(({ id }, at) => id !== sorted[at - 1]?.id);
   }
@@ -125,8 +125,8 @@ export class CallLog {
   }
 
   /**
-   * Saves a newer copy of the object's state (the tip) beside the stored snapshot. That is cheaper than taking a new
-   * snapshot, because no call has to be decoded.
+   * Saves a newer copy of the object's state (the tip) beside the stored snapshot, to shorten the replay at the next
+   * start. That is cheaper than a new snapshot, which would have to decode the logged calls to pack them into a batch.
    */
   addTip(tip: SnapshotTip): Effect {
     return save(SNAPSHOT, { ...this.#snapshot, tip });

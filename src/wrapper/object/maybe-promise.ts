@@ -1,6 +1,7 @@
 /**
- * Sequences work that may or may not return a promise. `await` would do the same, but would let other code see a
- * synchronous object in the middle of a replay, and would pause its agent at every call.
+ * Helpers that chain steps which may or may not return a promise, and stay synchronous as long as none does. `await`
+ * would yield after every step. Other code could then see a replicated object halfway through a replay of its method
+ * calls, and the object's agent would pause at every call.
  */
 
 export type MaybePromise<T = void> = T | Promise<T>;

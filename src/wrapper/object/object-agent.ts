@@ -25,7 +25,8 @@ const REPLAY_WIRE = '/object/replay';
 
 /**
  * Builds the agent that replicates a wrapped object.
- * @returns the agent, the marks of its calls, and what `node.run` needs for `app.call`
+ * @returns the agent, the codec of the object's method calls, and a description of the shared methods, from which
+ *   `node.run` builds the functions of `app.call`
  */
 export function objectAgent(target: CheckedObject): {
   readonly agent: Agent;
@@ -88,8 +89,8 @@ class ObjectRun {
   /** Handles a local call. All checks come before the object changes, and a method that throws publishes nothing. */
   call({ mark: method, data }: MarkedData, bowl: Bowl): MaybePromise<readonly Effect[]> {
     const config = readConfig(bowl);
-    // Check `pass` again here: it may have been turned on and saved before the app began to use the option `by`, which
-    // needs the author of each call.
+    // The option `by` gives each method the call's author, whom proxy passing would hide. Check for that conflict at
+    // each call, because the user may have turned on proxy passing before the app began to use `by`.
     if (this.#target.by) expectNoPass(config);
     const [count, isSigned] = [this.replica.clock + 1, config.pass === false];
     const payload = this.#codec.payloadOf(method, count, data, isSigned, bowl);
@@ -112,9 +113,9 @@ class ObjectRun {
     if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
     const { id, mark: method, by } = sign;
     const { count, payload } = sign.data as CallMessage;
-    // Decide whether this call may later be sent to new subscribers. It may not if the seen-set says that it has no
-    // hops left, or if it comes out of quarantine (`replayed`). A call that is missing from the seen-set may be sent:
-    // this node holds it for proxy passing, so it still has all its hops.
+    // Decide whether this call may later be sent to new subscribers. It may not if it has no hops left according to the
+    // seen-set, or if an earlier version of the app could not read it and set it aside (`replayed`). If the seen-set
+    // lacks the call, this node is holding it for proxy passing, so it still has all its hops and may be sent.
     const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
     const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
     if (this.#log.has(call)) return [];
@@ -128,8 +129,8 @@ class ObjectRun {
   }
 
   /**
-   * Returns the logged calls to send to a new subscriber: every call that has hops left at this node, whatever its
-   * author. So the selection does not reveal which unsigned calls this node made.
+   * Returns the logged calls to send to a new subscriber: every call that has hops left at this node. The node's own
+   * calls get no special treatment, which would reveal which of the unsigned calls it made.
    *
    * A signed call is sent even without hops left in two cases: if the subscriber is another device of this node's user
    * or of the call's author, and if another device of this node's user made the call, since that device would send it

@@ -17,7 +17,10 @@ import type { MaybePromise } from './maybe-promise.ts';
 
 /** A snapshot is due after this many calls (our choice: they take some tens of ms to replay). */
 export const SNAPSHOT_EVERY = 1_000;
-/** A snapshot leaves out this many of the newest calls, so that concurrent calls rarely sort before it (our choice). */
+/**
+ * A snapshot of the object leaves out this many of the newest method calls (our choice). A call that arrives late then
+ * rarely sorts before the snapshot, which would force a replay of the whole log.
+ */
 export const SNAPSHOT_LAG = 100;
 /**
  * When the agent starts, a snapshot is already due after this many calls, which is fewer than usual. The start replays
@@ -74,8 +77,8 @@ export interface ReplicaLog<Call> {
   flush?(): void;
   unpacked(): readonly Call[];
   /**
-   * Saves a newer copy of the object's state (the tip) beside the stored snapshot, to shorten the replay at the next
-   * start. Tips are used only if the call log implements both `addTip` and `besides`.
+   * Saves a copy of the object's state that is newer than the stored snapshot, to shorten the replay at the next start.
+   * A call log that implements this must also implement `besides`, which lists the calls that such a copy lacks.
    */
   addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
@@ -88,13 +91,13 @@ interface Rewound<Call> {
   /** The calls to apply, in order. */
   readonly calls: readonly Call[];
   /**
-   * The saved state that the object has loaded: the snapshot, or the newer copy of the state that is stored beside it.
-   * Absent if the object has loaded none.
+   * The saved state to which the object was rolled back: its snapshot, or a newer copy of its state that is stored
+   * beside the snapshot. Absent if the replay starts without a saved state.
    */
   readonly from?: Pick<Snapshot, 'last' | 'state'>;
   /**
-   * Set if the object has loaded a saved state that is newer than the snapshot. It lists the ids of the calls that this
-   * state includes and the snapshot does not, which need no replay.
+   * Set if the object was restored not from its snapshot, but from a newer copy of its state. It lists the ids of the
+   * method calls that the newer copy includes and the snapshot does not. The replay skips those calls.
    */
   readonly skipped?: readonly string[];
 }
@@ -129,11 +132,14 @@ export class RollbackReplayObject<Call extends OrderedCall> {
    */
   #takesSnapshots: boolean;
   /**
-   * True until the first replay since the agent started has rolled the object back. Only that replay may begin at the
-   * tip, a saved copy of the object's state that is newer than the snapshot.
+   * True from the agent's start until the object is first rolled back for a replay of its method calls. Only that first
+   * replay may take a shortcut, by loading a saved copy of the object's state that is newer than the snapshot.
    */
   #isStart = true;
-  /** A cancellation token. Replacing it ends a replay that still waits for a method's promise. */
+  /**
+   * A cancellation token for replays of the object's method calls. A replay that is waiting for an asynchronous method
+   * stops if this token has been replaced meanwhile.
+   */
   #epoch: object = {};
 
   constructor(target: CheckedObject, codec: Codec<Call>, log: ReplicaLog<Call>) {
@@ -247,9 +253,10 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   /**
-   * Lets the replay at startup begin at the tip, a saved copy of the object's state that is newer than the snapshot.
-   * Returns `undefined` if there is no usable tip. A tip is unusable if it lacks a call that sorts before its last
-   * call, or if this replay has to take a new snapshot, which needs an older state than the tip's.
+   * Shortens the replay of method calls at startup by beginning at the tip, a saved copy of the object's state that is
+   * newer than the snapshot. Returns `undefined` if there is no tip, or if it cannot be used. That is the case if a
+   * call has since arrived that sorts before the tip's last call, or if this replay is due to take a new snapshot,
+   * which must capture an older state than the tip's.
    */
   #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
     if (!this.#isStart || tip === undefined) return undefined;
@@ -262,7 +269,9 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   /**
-   * Saves the object's current state beside the snapshot, as a {@link SnapshotTip}, to shorten the next start.
+   * Saves a copy of the object's current state beside its older snapshot, so that the next start has fewer method calls
+   * to replay.
+   * @param skipped the ids of the calls after the snapshot that were already in the state from which this replay began
    * @param calls the calls that this replay applied after the snapshot
    */
   #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
@@ -273,15 +282,15 @@ export class RollbackReplayObject<Call extends OrderedCall> {
       const state = encodeState(this.#target.snapshot!.save());
       const tip: SnapshotTip = { last: { count, id }, clock: this.clock, state, ids };
       if (state.length > MAX_TIP_BYTES) return;
-      // The newer copy of the state (`tip`) is stored in the same saved value as the snapshot. If this replay has just
-      // taken the snapshot, the call log does not have it yet, so `pack` builds that value. Only the last effect of
-      // `pack`, which saves the value, is needed: the others are already in `effects`.
+      // The copy of the object's current state (`tip`) shares one saved value with the snapshot. If this replay has
+      // only just taken the snapshot, that value is not stored yet, so rebuild it with `pack`. Use only the last effect
+      // that `pack` returns, which writes the value: its other effects were already queued when the snapshot was taken.
       const saved =
         snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
       effects.push(bowl.check([...effects, saved]).at(-1)!);
     } catch {
-      // Ignore the failure to save a newer copy of the object's state. The copy only saves time, and the next start
-      // replays the calls instead. The next snapshot meets the error again, and reports it.
+      // Ignore a failure to save the copy of the object's current state. The copy only speeds up the next start, which
+      // can replay the calls instead. If the error persists, the next attempt at a full snapshot reports it.
     }
   }
 
@@ -292,8 +301,8 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     const outdated = from === undefined ? this.#log.snapshot : undefined;
     if (outdated === undefined)
       return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
-    // The new snapshot must cover at least the calls that the old snapshot covers, since the call log has already moved
-    // those calls into batches, and a replay from a snapshot does not read the batches.
+    // The old snapshot could not be used, and is being replaced. The new one must cover at least the same calls: the
+    // call log has already archived them, and a replay that starts from a snapshot never reads archived calls.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);
   }
@@ -316,7 +325,8 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   /**
-   * The version of a snapshot. It includes the method names, because a call of a method that is not shared is skipped.
+   * Identifies the code that computes the object's state, so that a snapshot made by other code is ignored. It includes
+   * the names of the shared methods: a replay skips calls of any other method, so a different set gives another state.
    */
   get #version(): string {
     const { snapshot, methods } = this.#target;

@@ -31,9 +31,9 @@ export interface ReceivedRumor extends ReadRumor {
    */
   readonly had: boolean;
   /**
-   * Set if the rumor was not a duplicate when it arrived: the version stamp that `GossipRun` had at that moment.
-   * `GossipRun` replaces its stamp at events that may add the rumor to the seen-set, so an unchanged stamp at delivery
-   * saves a second duplicate check.
+   * Set only if the rumor was not a duplicate when it arrived. It is a token that the agent's wrapper replaces at every
+   * event that might add the rumor to the seen-set. If the wrapper still has this token when it delivers the rumor, it
+   * skips a second lookup in the seen-set.
    */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
@@ -58,8 +58,8 @@ export class RumorValidator {
 
   /**
    * Validates a rumor inside a frame, which is overwritten after this call.
-   * @param newSince set if the rumor is not a duplicate: the caller's current version stamp, which is stored with the
-   *   rumor so that its delivery can skip a second duplicate check ({@link ReceivedRumor.newSince})
+   * @param newSince `undefined` if the rumor is a duplicate. Otherwise an opaque token that is copied into the result,
+   *   by which the caller can tell on delivery whether it has to look the rumor up in the seen-set again
    */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
@@ -146,7 +146,10 @@ export class RumorValidator {
   }
 }
 
-/** Whether the claimed author is blocked. The claim needs no verification: a forger only loses its own rumor. */
+/**
+ * Whether the user has blocked the author that a signed rumor names. The signature need not be verified for this:
+ * somebody who forges a blocked author's name only gets their own rumor dropped.
+ */
 function isByBlocked({ payload }: WireRumor, trust: Bowl['trust']): boolean {
   const author = claimedAuthor(payload);
   return author !== undefined && trust?.isBlocked(author) === true;

@@ -13,8 +13,9 @@ import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
 import type { Registers } from '../../base/trust-settings-crdt.ts';
 
 /**
- * The fields of one agent's gossip config that the user set. Each has a version, by which the latest choice among the
- * user's devices wins. The gossip core saves the values, in the same event in which {@link save} saves the versions.
+ * Tracks the fields of one agent's gossip config that the user set. Each has a version, by which the latest choice
+ * among the user's devices wins. This class saves only the versions. The gossip core saves the values in the same
+ * event, so the two stay consistent on disk.
  */
 export class ConfigChoices {
   readonly #our: PeerId;

@@ -48,7 +48,7 @@ export function timerWire(timer: Timer): Wire {
   }
 }
 
-/** The inverse of {@link timerWire}; `undefined` for any other wire. */
+/** Tells which timer of the gossip core a wire names; `undefined` if the wire does not belong to such a timer. */
 export function timerOf(wire: Wire): Timer | undefined {
   const list = PALS_TIMERS.subjectOf(wire);
   if (list !== undefined) return { of: 'pals', list };
