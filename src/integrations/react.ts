@@ -76,7 +76,8 @@ export function useFile<T>(group: Group<T>, attachment: Attachment | undefined):
     const open = async (): Promise<void> => {
       expectGroup(group);
       const found = group.file(attachment);
-      // A progress event without `isUnavailable` must clear that flag.
+      // `show` merges fields into the previous state. A progress event omits `isUnavailable` once the file is available
+      // again, so the flag is reset explicitly.
       const progress = found.progress$.subscribe((step) => show({ isUnavailable: undefined, ...step }));
       stop = () => progress.unsubscribe();
       url = await found.url({ signal: over.signal });
@@ -126,7 +127,8 @@ export function useShared<V>(shared: SharedValue<V>): V {
         changed();
       };
       shared.observeDeep(again);
-      // The cache is stale if the value changed between the render and now, or while the component was hidden.
+      // Invalidate the cached content once on subscribing: the shared value may have changed while nothing observed it,
+      // between the render and now, or while the component was hidden.
       again();
       return () => shared.unobserveDeep(again);
     },

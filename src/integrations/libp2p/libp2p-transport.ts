@@ -15,8 +15,9 @@ import type { Libp2pConnection, Libp2pNode, Libp2pStream, Libp2pStreamOptions } 
 
 const PROTOCOL = '/hearsay/1';
 /**
- * Allows relayed connections with limits on time and bytes, without which peers behind such a relay could make no first
- * contact. The node redials when such a connection ends.
+ * Lets streams use libp2p's limited connections: those through a relay that caps their duration and bytes. Otherwise a
+ * peer that is reachable only through such a relay could never be contacted. The node redials when the relay ends the
+ * connection.
  */
 const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
 

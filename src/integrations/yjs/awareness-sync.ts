@@ -16,18 +16,19 @@ import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { kindOf } from './ephemeral-message-kind.ts';
 
-/** The minimum interval between two updates of the local state, in ms. */
+/** The minimum interval between two broadcasts of this device's awareness state, such as its cursor, in ms. */
 const THROTTLE_MS = 50;
 /**
- * The delay before this device answers a query for awareness states, in ms per known client. So the replies of all
- * devices together stay within 20 a second.
+ * When another device asks for everybody's awareness state (cursor), this device waits this many ms for each device
+ * that has the document open before it answers. With n devices, each answers at most once in n × 50 ms, which makes at
+ * most 20 answers a second in all.
  */
 const ANSWER_MS = 50;
 /** The largest awareness update: a payload of 64 KiB, less its signature, encryption overhead and kind. */
 const MAX_BYTES = 65_320;
 /**
- * Awareness clocks above this value are timestamps, as this release uses. Release 8aa7245 instead restarts its clock at
- * 0 whenever a document opens.
+ * The least awareness clock, the counter that orders a Yjs client's cursor updates, that counts as a timestamp. This
+ * release starts its clock at the current time, whereas release 8aa7245 restarts it at 0 whenever a document opens.
  */
 const FIRST_CLOCK = 1e12;
 /** The payload that asks the other devices for their awareness states. */
@@ -50,8 +51,8 @@ export class AwarenessSync {
   #people: ReadonlyMap<PeerId, Person> = new Map();
   #online: ReadonlySet<PeerId> = new Set();
   /**
-   * This instance's entry in `group.companions`, by which the group withdraws the cursor when it closes. For each
-   * document name, the group holds only the entry registered last.
+   * The hook that the group calls when it closes, so that this device's cursor is withdrawn. It is registered in the
+   * map `group.companions`, where a later `Y.Doc` of the same document name replaces it.
    */
   readonly #companion: Companion = { finish: () => this.leave(), restored: () => undefined };
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -141,7 +142,7 @@ export class AwarenessSync {
   }
 
   #sendState(): void {
-    // A device shows one cursor: that of the document which it opened last.
+    // If this device has several `Y.Doc`s of one name open, only the one that was opened last sends its cursor.
     if ((this.#group.companions.get(this.#kind) ?? this.#companion) !== this.#companion) return;
     const isEmpty = Object.keys(this.#awareness.getLocalState() ?? {}).length === 0;
     if (isEmpty && !this.#isShown) return;
@@ -179,7 +180,8 @@ export class AwarenessSync {
     } catch (error) {
       const code = error instanceof HearsayError ? error.code : undefined;
       if (this.#stops.length === 0 || data === QUERY) return;
-      // `HEARSAY_TOO_LARGE` means that this node's payload limit is below the default, so the size limit is lowered.
+      // The group refuses an update that passed this class's size check if the node is configured with a smaller
+      // payload limit than the default. Lower the check's limit, so that an update of this size is not sent again.
       if (code === 'HEARSAY_TOO_LARGE') this.#maxBytes = data.length - 1;
       if (code === 'HEARSAY_TOO_LARGE' || code === 'HEARSAY_OVERLOADED') this.#scheduleSend();
     }

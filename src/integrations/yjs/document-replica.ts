@@ -49,11 +49,12 @@ const SHARED_AS = Symbol.for('hearsay/yjs');
 type Summary = readonly [vector: Uint8Array, state: string];
 
 interface Attached {
-  /** The app's document, or the read-only replica's document that stands in for it. */
+  /** The `Y.Doc` that is synced with the group: the app's own, or a copy of it if the user has the reader role. */
   doc: Y.Doc;
   /**
-   * The replica that the group shares in place of the app's document. Set once the app has attached or changed the
-   * document while its user is a reader.
+   * A copy of the app's document without the edits that the user made in the reader role, which must not reach the
+   * group. The group syncs this copy instead. Set once the app attaches or changes the document while the user is a
+   * reader.
    */
   copy?: ReadOnlyReplica;
   /** Removes the listener that watches for a reader's edits. */
@@ -186,7 +187,8 @@ export class DocumentReplica implements Companion {
    *   reader, or that were made after it detached
    */
   async whenSaved(doc?: Y.Doc): Promise<void> {
-    // `attach` merges a new document only in the next microtask, so wait for that before asking what is saved.
+    // A newly attached `Y.Doc` is merged with the stored document only in the next microtask. Wait for that merge, so
+    // that its content is among the writes awaited below.
     await Promise.resolve();
     await this.#disk.whenSaved();
     if (doc === undefined) return;
@@ -262,7 +264,10 @@ export class DocumentReplica implements Companion {
     attached.stop = () => doc.off('update', changed);
   }
 
-  /** Swaps in a read-only replica for the app's document before a reader's first edit applies. */
+  /**
+   * Keeps the edits of a user in the reader role from reaching the group: just before the first such edit, the group
+   * switches to syncing a read-only copy of the app's document.
+   */
   #guard(attached: Attached): void {
     const [group, { doc, yjs, origins }] = [this.#group, attached];
     const replace = (): void => {
@@ -280,8 +285,8 @@ export class DocumentReplica implements Companion {
   }
 
   /**
-   * Merges and saves the edits of a `Y.Doc` that detaches right after attaching, before its first merge with the stored
-   * state. They would be lost otherwise.
+   * Saves the content of a `Y.Doc` that the app detached right after attaching it. Attaching merges a `Y.Doc` into the
+   * stored document only in the next microtask, so its edits would otherwise be lost.
    */
   #takeFrom(attached: Attached): void {
     if (attached.doc.store.clients.size === 0) return;
@@ -289,7 +294,8 @@ export class DocumentReplica implements Companion {
     try {
       this.#join(copy);
     } catch {
-      // The merge fails if the group is closed, and then the edits cannot be saved.
+      // Merging the detached `Y.Doc` into the stored document fails if the group is closed. Its edits cannot be saved
+      // then.
     }
     copy.stop?.();
   }
@@ -381,7 +387,8 @@ export class DocumentReplica implements Companion {
   }
 
   /**
-   * Starts anti-entropy with all neighbours, by sharing the replica with the group again. At most once per `RESYNC_MS`.
+   * Starts an extra round of anti-entropy with all neighbours, which `group.share` does as a side effect of registering
+   * this replica again. Does nothing within `RESYNC_MS` of the last such round.
    */
   #requestResync(): void {
     if (performance.now() < this.#resyncedMs + RESYNC_MS) return;
@@ -400,7 +407,8 @@ export class DocumentReplica implements Companion {
   #missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const [vector, state] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
     if (state === this.#currentSummary[1]) return undefined;
-    // If no `Y.Doc` is attached, postpone the release of this replica, so that the peer can fetch the remaining parts.
+    // Once the app has detached its last `Y.Doc`, this replica stays in memory only briefly. Extend that time, so that
+    // the peer can fetch the remaining parts of the delta.
     if (!this.#isOpen) void this.#endSoon();
     const { doc, yjs } = this.#primary!;
     const part = nextPart(yjs, doc, isBytes(vector) ? vector : undefined, {

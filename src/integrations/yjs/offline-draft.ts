@@ -8,8 +8,8 @@ import { mergeChanges } from './merge-updates.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
 /**
- * The name under which a document's {@link OfflineDraft} is registered in `group.companions`, the objects that a group
- * waits for before it closes.
+ * The key of a document's {@link OfflineDraft}, which saves its edits while it is disconnected, in the map
+ * `group.companions`. A group waits for the objects in that map before it closes.
  */
 export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
@@ -17,8 +17,8 @@ export function draftKey({ guid }: Y.Doc, name: string): string {
 
 /**
  * Saves a document's edits while its provider is disconnected. The members get them once the provider reconnects, or
- * the document is opened again. The draft saves a {@link ReadOnlyReplica} of the document, which withholds a reader's
- * edits.
+ * the document is opened again. Edits that the user makes in the reader role must not reach the group, so this class
+ * saves a copy of the document without them.
  */
 export class OfflineDraft implements Companion {
   readonly #group: DocumentGroup;
@@ -33,13 +33,17 @@ export class OfflineDraft implements Companion {
     this.#name = name;
     this.#key = draftKey(doc, name);
     this.#yjs = yjs;
-    // The replica starts empty, since the document may hold withheld edits. The first permitted edit fills it.
+    // The copy that is saved starts empty, because the app's document may contain edits that the user made in the
+    // reader role, which must not be saved. It gets the whole document at the first edit that the user's role permits.
     this.#replica = new ReadOnlyReplica(doc, false, { yjs, origins: new Set(), group, name });
     this.#replica.doc.on('update', this.#changed);
     group.companions.set(this.#key, this);
   }
 
-  /** Whether the draft may lack some of the document: there was no edit yet, or the last one was a reader's. */
+  /**
+   * Whether the copy that this class saves may lack some of the app's document: there was no edit since the provider
+   * disconnected, or the user made the last one in the reader role.
+   */
   get isBehind(): boolean {
     return this.#replica.isBehind;
   }
@@ -65,8 +69,9 @@ export class OfflineDraft implements Companion {
   }
 
   /**
-   * Saves an edit made while disconnected. The first such edit saves a snapshot of the whole document, in addition to
-   * the updates already on disk. So those updates need not be read, and none is overwritten.
+   * Saves an edit made while the provider is disconnected. For the first such edit, it adds a snapshot of the whole
+   * document to the updates on disk. A snapshot depends on no earlier update, so the stored ones need not be read, and
+   * they stay as they are.
    */
   readonly #changed = (update?: Uint8Array): void => {
     if (this.#disk !== undefined) return this.#disk.save(update);

@@ -1,7 +1,7 @@
 /**
- * Enforces the reader role on a Yjs document. The group shares this replica instead of the app's `Y.Doc`. The replica
- * gets the members' updates, and none that the app makes while its user is a reader. So a reader still forwards and
- * saves the document.
+ * Enforces the reader role on a Yjs document. The group syncs this copy instead of the app's `Y.Doc`. The copy gets the
+ * other members' updates, but none that the app makes while its user is a reader. A reader's device can thus save and
+ * forward the others' edits without spreading its own.
  */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';

@@ -10,7 +10,9 @@ type Struct = Y.Item | Y.GC;
 
 export interface UpdatePart {
   readonly update: Uint8Array;
-  /** Whether a value over `maxValueBytes` was left out, with everything that depends on it. */
+  /**
+   * Whether the delta omits a value of the document that is too large to send, and all edits that depend on that value.
+   */
   readonly isTooLarge: boolean;
 }
 
@@ -37,7 +39,8 @@ interface ClientCursor {
   clock: number;
   index: number;
   /**
-   * Whether this Yjs client's next struct cannot be sent: it exceeds `maxValueBytes`, or depends on a struct that does.
+   * Whether this Yjs client's next struct (Yjs's unit of content) cannot be sent, because it exceeds the size limit for
+   * a single value, or depends on a struct that does.
    */
   isStuck: boolean;
   readonly written: Uint8Array[];
