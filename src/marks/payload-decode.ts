@@ -1,7 +1,7 @@
 /**
- * The decoder for canonical CBOR, in the profile that payload.ts describes. The bytes come from peers, so the decoder
- * never throws, and never allocates for a length that the input does not back. Every payload that it accepts encodes to
- * the same bytes again.
+ * The decoder for canonical CBOR, in the profile that payload-cbor-codec.ts describes. The bytes come from peers, so
+ * the decoder never throws, and never allocates for a length that the input does not back. Every payload that it
+ * accepts encodes to the same bytes again.
  */
 import { Utf8DecodeCache } from './utf8-decode-cache.ts';
 import { fromHalf, HALF_NAN, toHalf } from './payload-float.ts';

@@ -1,6 +1,6 @@
 /**
- * The encoder for canonical CBOR, in the profile that payload.ts describes. The data come from the local app, so
- * invalid data throw.
+ * The encoder for canonical CBOR, in the profile that payload-cbor-codec.ts describes. The data come from the local
+ * app, so invalid data throw.
  */
 import { HearsayError } from '../base/errors.ts';
 import { keepNewest } from '../base/util/fifo-eviction.ts';
@@ -101,8 +101,9 @@ function copyOf(bytes: Uint8Array, isLent: boolean): Uint8Array {
 }
 
 /**
- * Encodes a value whose bytes the caller sends and does not retain, since the result may be a view of a shared slab. A
- * byte string of 256 bytes to 64 KiB, such as an encoded rumor, is copied once instead of twice.
+ * Encodes a value that is about to be sent. The caller must not retain the result, which may be a view of a larger,
+ * shared buffer. A byte string of 256 bytes to 64 KiB, such as an encoded rumor, is written straight into that buffer,
+ * which saves a copy.
  * @throws HearsayError as {@link encodePayload} does
  */
 export function encodeToSend(value: unknown, maxBytes: number): Uint8Array {
@@ -154,7 +155,7 @@ class Writer {
   #view = this.#reused;
   #bytes = this.#reusedBytes;
   #length = 0;
-  /** The number of free bytes before the payload. */
+  /** The number of bytes left free before the encoded payload, into which the caller can write a rumor's header. */
   #headroom = 0;
   #maxBytes = 0;
   #maxDepth = 0;
@@ -163,7 +164,10 @@ class Writer {
   /** The keys and indexes that lead to the current value. */
   readonly #path: (string | number)[] = [];
 
-  /** Encodes a value after `headroom` free bytes, and passes the result to `take`, as {@link encodeWith} describes. */
+  /**
+   * Encodes a value as CBOR, leaving `headroom` free bytes before it, and passes the bytes to the callback `take`. They
+   * are valid only until `take` returns, unless its argument `isLent` is true: then `take` owns their pooled buffer.
+   */
   encode(
     value: unknown,
     maxBytes: number,

@@ -11,10 +11,10 @@ import { CONFIG_PATH } from './reserved-paths.ts';
 export const VERSIONS_KEY = '/~/gossip/versions';
 
 /**
- * Decodes a saved gossip config: the inverse of `toSaved` in wrapper/config.ts. Earlier releases do not understand a
- * `tell` that names a label. Such a config is therefore saved with `hops: 0`, so that they send nothing after a
- * downgrade, and with the real hop limit in `hopsBesideLabel`. If such a release has saved another `hops` since, that
- * value wins.
+ * Decodes a saved gossip config: the inverse of `toSaved` in wrapper/config.ts. A config whose `tell` names a label is
+ * saved with `hops: 0`, because earlier releases do not understand such a `tell`, and must send nothing after a
+ * downgrade. Its real hop limit is saved in the extra field `hopsBesideLabel`, and restored here, unless an earlier
+ * release has saved another `hops` since.
  */
 export function fromSaved(saved: unknown): unknown {
   const { hopsBesideLabel, hops, ...rest } = Object(saved) as Readonly<Record<string, unknown>>;
@@ -34,7 +34,8 @@ export const configPermissiveness: Permissiveness = (_field, value) =>
   typeof value === 'number' ? value : BY_PERMISSIVENESS.indexOf(value);
 
 /**
- * Reads the gossip config that the user chose, as CRDT registers. A field without a version vector counts as this
+ * Reads the gossip config that the user chose, as one CRDT register for each field: its value, and the version vector
+ * by which the user's devices merge their writes. A field that was saved without a version vector counts as this
  * device's first write.
  * @param read returns a saved value of the app
  */

@@ -46,13 +46,15 @@ interface Part {
   readonly path: string;
   readonly depth: number;
   readonly given: unknown;
-  /** Follows this input value's keys and indexes in an output of the schema, and returns the value that is there. */
+  /**
+   * Given an output of the schema, returns the value at the path (keys and indexes) that this value has in the input.
+   */
   readonly at: (output: unknown) => unknown;
-  /** The value that the schema's output has at the position of this input value. */
+  /** The schema's result for this input value: the value at the same path in the schema's output. */
   readonly made: unknown;
   /**
-   * True if the schema's output (`made`) lacks or changes some of the input value (`given`), so that the value may have
-   * to be left out.
+   * True if the schema's output lacks or changes this input value, or anything nested in it. Only such values are
+   * candidates for being stripped from the outgoing data.
    */
   readonly isInDoubt: boolean;
   isRead?: true;
@@ -95,8 +97,9 @@ export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
 }
 
 /**
- * Marks each input value that the schema does not need, by setting its `sent` to `LEFT_OUT` or `null`.
- * @returns an input value for which rerunning the schema without it did not show whether it is needed, if any
+ * Finds the values in the outgoing data that do not affect the schema's output, and marks each to be omitted or sent as
+ * `null`. It tests values by running the schema again without them.
+ * @returns a value for which that test was inconclusive, if there is one
  */
 function reduce(schema: Schema, root: Part): Part | undefined {
   const runWith = (parts: readonly Part[], other: (part: Part) => unknown): ReturnType<typeof validate> => {
@@ -110,17 +113,19 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
-    // Run the schema again on the unchanged input, to reveal nondeterministic output. This must come after the run on
-    // the altered input: if the schema adds a timestamp and the clock has ticked, both reruns then differ from the
-    // first output, so the difference is not blamed on the altered input.
+    // Some outputs, such as a timestamp that the schema adds, differ between runs even for equal input. To recognise
+    // and ignore them, run the schema once more on the unchanged input. This control run comes last, so that any clock
+    // tick that affected the run on the altered input affects it too.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
     return comparison;
   };
   /**
-   * Whether the schema's output depends on the input values `parts`, tested by altering them slightly. Removing them
-   * would not do: the schema may then fill in a default that equals the value, such as the current time.
+   * Whether the schema computes its output from the input values `parts`. The test changes each string and number
+   * slightly, runs the schema again, and checks whether the output at their paths changes, or validation fails.
+   * Omitting the values would be a weaker test: the schema might fill in a default that happens to equal them, such as
+   * the current time.
    */
   const isTransformed = (parts: readonly Part[]): boolean => {
     const again = runWith(parts, ({ given }) => (/^(str|num)/.test(typeof given) ? (given as number) + 1 : given));
@@ -165,9 +170,9 @@ function isReplaced({ isRead, made }: Part): boolean {
 }
 
 /**
- * Groups input values into sets. The caller tests whether the schema needs a set by running the schema without all its
- * values. With `isSingly`, each value is a set of its own. Otherwise a set holds the same field of all items of an
- * array, such as every `rows[i].name`.
+ * Groups values of the outgoing data into sets, so that one run of the schema without a whole set can show that none of
+ * its values is needed. With `isSingly`, each value is a set of its own. Otherwise a set holds the same field of all
+ * items of an array, such as every `rows[i].name`.
  */
 function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
   const sets = new Map<unknown, Part[]>();
@@ -184,9 +189,9 @@ function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] 
  */
 function unreadParts(schema: Schema, root: Part): readonly Part[] {
   const traced = validate(schema, traceOf(root));
-  // The schema has just run on a copy of the input whose getters record each read. It may have passed objects of that
-  // copy into its output without reading them. Comparing this output with the original one reads their fields, so they
-  // count as read and are not stripped.
+  // The schema has just run on a copy of the input that records which fields are read; unread fields will be stripped.
+  // But a schema can pass an object through to its output without reading its fields, and those must stay. This
+  // comparison walks the whole output, and thereby marks such fields as read.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
     // An output with opaque parts, such as functions, may hold on to an input object without having read any of its
