@@ -17,7 +17,10 @@ export interface HolePuncherPort {
   admits(peer: PeerId): boolean;
   /** The STUN servers from which to learn this node's public address. */
   stun(): readonly Candidate[];
-  /** Whether the peer accepts mDNS candidates. Link protocol v1 refuses a description that has one. */
+  /**
+   * Whether the peer accepts ICE candidates whose host is an mDNS name (`….local`). A peer of link protocol v1 refuses
+   * an offer or answer that has one.
+   */
   acceptsMdnsNames(peer: PeerId): boolean;
   signal(word: SignallingMessage): void;
   /** An attempt opened a direct connection. `begins`: whether this node initiates the Noise handshake. */

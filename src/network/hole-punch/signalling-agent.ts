@@ -10,7 +10,7 @@ import { parseIp } from '../../transport/address/ip.ts';
 import { isMdnsName, MAX_CANDIDATES } from '../../transport/rtc/ice-dtls-parameters.ts';
 import type { EndpointDescription } from '../../transport/rtc/ice-dtls-parameters.ts';
 
-/** The agent's name, the same on every node. */
+/** The name of the agent that exchanges hole-punching offers and answers. It is the same on every node. */
 export const SIGNALLING_AGENT = 'direct';
 /** The wire on which the node hands the agent each outgoing {@link SignallingMessage}. */
 export const SIGNAL_WIRE = '/word';

@@ -33,8 +33,8 @@ export interface OverlayConfig {
   readonly shuffleIntervalMs: number;
   /**
    * The most anchors: long-lived links that newcomers cannot displace. Fewer than `activeViewSize`.
-   * @defaultValue 4 links (measured: when only one slot of the active view can be displaced, a flood of Joins does not
-   *   eclipse a node)
+   * @defaultValue 4 links (all slots of the active view but one; measured: an attacker that floods a node with Joins
+   *   then cannot eclipse it)
    */
   readonly maxAnchors: number;
   /**
@@ -85,7 +85,8 @@ export interface OverlayConfig {
   /**
    * The most forwarded Shuffles whose previous hop is remembered, so that the reply can travel back. The oldest is
    * forgotten first.
-   * @defaultValue 64 walks (our choice: nine times the 7 messages that a node handles in one shuffle interval)
+   * @defaultValue 64 walks (our choice: a node typically handles 7 messages in one shuffle interval, so this leaves a
+   *   ninefold margin)
    */
   readonly maxWalks: number;
   /**

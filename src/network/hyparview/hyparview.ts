@@ -194,8 +194,8 @@ export class HyParView {
     const link = this.#views.active.get(peer);
     if (link !== undefined) this.#views.down(link, 'lost');
     const request = this.#search.requests.take(peer);
-    // The peer stays in the passive view, since it is probably alive: it may have closed an idle link as the request
-    // came.
+    // The link closed while a request to the peer was pending. The peer stays in the passive view, since it is probably
+    // alive: it may have closed the link as idle just before the request arrived.
     if (request !== undefined) this.#search.failed(request, true);
     else if (link !== undefined) this.#search.fill();
   }

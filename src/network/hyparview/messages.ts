@@ -135,7 +135,10 @@ export type OverlayInput =
 
 /** An effect that the HyParView core asks its caller to perform. */
 export type OverlayEffect =
-  /** Send a message over the existing link to the peer. Without a link, do nothing: the core gets `LinkLost` anyway. */
+  /**
+   * Send a message over the existing link to the peer. If the link is gone, drop the message without reporting a
+   * failure: the core learns of the lost link from the input `LinkLost`.
+   */
   | { readonly type: 'Send'; readonly to: PeerId; readonly message: OverlayMessage }
   /** Send a request to the peer, and dial it first if there is no link. */
   | { readonly type: 'Connect'; readonly to: OverlayContact; readonly message: Join | Neighbor }
@@ -151,7 +154,10 @@ export type OverlayEffect =
  */
 export type DownReason = 'displaced' | 'evicted' | 'left' | 'lost' | 'leaving' | 'dismissed';
 
-/** Why the core ignored a message, for counters. No proof of malice: most of these also happen when messages cross. */
+/**
+ * Why the core ignored a message, for metrics. A reason is no proof of malice: most also occur when two honest peers
+ * send each other messages at the same time.
+ */
 export type IgnoredReason =
   'from-ourselves' | 'not-a-neighbor' | 'own-shuffle' | 'stale-generation' | 'too-many-shuffles' | 'unknown-reply';
 
@@ -159,13 +165,13 @@ export type OverlayEvent =
   | { readonly type: 'NeighborUp'; readonly peer: PeerId }
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: DownReason }
   /**
-   * This node has no neighbours in the topic, and no peers left to ask. The caller answers with a `JoinRequested` from
-   * its address book. The event repeats with exponential back-off.
+   * This node has no neighbours in the topic, and no peers left to ask. The caller should pass in members from the
+   * topic's address book, with the input `JoinRequested`. The event repeats with exponential back-off.
    */
   | { readonly type: 'Isolated' }
   /**
-   * Newly received contacts, for the topic's address book. Contacts in forwarded Shuffles are excluded: they are
-   * neighbours' neighbours, and links to them would form cliques.
+   * Newly received contacts, for the topic's address book. Contacts in a Shuffle that this node only forwards are
+   * excluded: they are its neighbours' neighbours, and links to them would form cliques in the overlay.
    */
   | { readonly type: 'Learned'; readonly contacts: readonly OverlayContact[] }
   | {

@@ -10,7 +10,10 @@ const SALT_DIGITS = 16;
 const CODE_DIGITS = 6;
 
 export interface BlindedId {
-  /** The announced value: 16 hex digits of salt, then 16 of a hash. */
+  /**
+   * The text that stands for the peer id in an mDNS announcement: 16 hex digits of salt, then 16 of the id's salted
+   * hash.
+   */
   readonly shown: string;
   /**
    * The secret that a pal puts into the address when it dials the announcing node on the LAN, 32 hex digits. Only peers

@@ -19,25 +19,25 @@ export const ROTATE_MS: number = 15 * 60_000;
 const SEND_COUNT = 2;
 const RESEND_MS = 1_000;
 /**
- * The least time between two announcements, however many queries arrive (our choice: with two such intervals and a
- * dial, pals still connect within a second).
+ * The least time between two mDNS announcements, however many queries arrive (our choice: short enough that pals
+ * connect within a second, even if they have to wait this long twice before the dial).
  */
 const ANNOUNCE_INTERVAL_MS = 250;
 /**
- * The least time between two queries (our choice). Pals announce themselves when they arrive, so a query is needed only
- * when another pal goes missing.
+ * The least time between two mDNS queries (our choice). Few queries are needed: a pal that joins the LAN announces
+ * itself unasked, so this node mainly queries when a pal has lost its link, or a topic its neighbours.
  */
 const QUERY_INTERVAL_MS = 1_000;
 /**
  * The mDNS query interval while the user searches the LAN for new people. A person who has not answered for `GONE_MS`
- * leaves the list.
+ * is removed from the results.
  */
 const LOOK_INTERVAL_MS = 10_000;
 const GONE_MS = 35_000;
 
 /**
- * The window of the rate limits on new announcements, per host and in all. Each new announcement costs a hash for every
- * missing pal, up to `MAX_SOUGHT`: half a second of CPU a minute at most.
+ * The window of the rate limits on new mDNS announcements, per host and in all. Checking whether an announcement is
+ * from a pal costs one hash for every pal without a link. The limits keep that below half a second of CPU a minute.
  */
 const WINDOW_MS = 60_000;
 const MAX_NEW_PER_HOST = 16;
@@ -119,13 +119,14 @@ export class DiscoveryCore {
   /** The blinded ids (salted hashes of peer ids) announced so far, each with the pal that it matched, if any. */
   readonly #known = new Map<string, SeenBlindedId>();
   /**
-   * The announced lists of topic tags that were already compared with this node's topics, so that each is hashed once.
+   * The lists of topic tags (salted hashes of topic names) in other nodes' announcements that were already compared
+   * with this node's topics. A repeated announcement then costs no more hashing.
    */
   readonly #seenTags = new Set<string>();
   /** The number of new announcements in the current rate-limit window, by host. */
   readonly #new = new Map<string, number>();
   #windowMs = -Infinity;
-  /** The people found by the current search, by instance name. */
+  /** The people found so far while the user searches the LAN for new friends, by mDNS instance name. */
   readonly #people = new Map<string, DiscoveredPerson & { seenMs: number }>();
 
   constructor(port: DiscoveryPort) {
@@ -184,8 +185,8 @@ export class DiscoveryCore {
   #onLookChanged(isLooking: boolean): void {
     this.#isLooking = isLooking;
     this.#people.clear();
-    // The announced identifiers rotate, so that the public display name cannot be linked to earlier or later
-    // announcements.
+    // The user's display name is announced only during a search for new people. Change the announced random identifiers
+    // when a search starts or ends, so that observers cannot tie that name to earlier or later announcements.
     this.#effects.push({ type: 'Rotate' });
     if (isLooking) this.#query(SEND_COUNT);
   }
@@ -219,8 +220,9 @@ export class DiscoveryCore {
   }
 
   /**
-   * Whether an announcement has topic tags that were not yet compared with this node's topics, and the rate limit
-   * allows the comparison. A node has different tags at each of its addresses.
+   * Whether an announcement has topic tags (salted hashes of topic names) that were not yet compared with this node's
+   * topics, and the rate limit allows the comparison. Even a node that was seen before can have new tags, because they
+   * differ for each of its addresses.
    */
   #hasNewTags(host: string, { members }: Announcement, isAllowed: boolean): boolean {
     const tags = members?.join('');
@@ -245,7 +247,7 @@ export class DiscoveryCore {
   #notePerson(host: string, { id, port, name }: Announcement, isGone: boolean): void {
     const before = this.#people.get(id);
     if (isGone || name === undefined) {
-      // Only the host that announced a person can withdraw the announcement.
+      // Remove a person from the search results only at the request of the host that announced that person.
       if (before?.host === host && this.#people.delete(id)) this.#show();
     } else if (before === undefined) {
       this.#people.set(id, { id, name, host, port, seenMs: this.#nowMs });

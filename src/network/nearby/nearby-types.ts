@@ -14,9 +14,9 @@ export interface NearbyPerson {
   /** The display name that the person chose. It is not verified. */
   readonly name: string;
   /**
-   * Starts pairing with the person. Resolves once they have greeted you, too.
-   * @throws HearsayError `HEARSAY_UNREACHABLE`; `HEARSAY_REFUSED` if they stopped looking, or after three greetings
-   *   that you did not accept; `HEARSAY_TIMEOUT` when the search ends
+   * Starts pairing with the person, to become pals. Resolves once they have called `greet` for you, too.
+   * @throws HearsayError `HEARSAY_UNREACHABLE`; `HEARSAY_REFUSED` if they stopped searching, or after three pairings
+   *   whose code you did not accept; `HEARSAY_TIMEOUT` when the search ends
    */
   greet(): Promise<Greeted>;
 }
@@ -77,7 +77,7 @@ export interface Nearby {
   /** The people on the LAN who are searching for friends now. The stream behind `node.nearby$`. */
   readonly people$: Observable<readonly NearbyPerson[]>;
   /**
-   * Starts announcing this node to pals by mDNS, if `showsPals` is set.
+   * Starts announcing this node to pals by mDNS, if the user has allowed that with the node option `nearby`.
    * @throws HearsayError `HEARSAY_NOT_SUPPORTED`
    */
   start(): Promise<void>;

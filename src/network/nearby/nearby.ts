@@ -28,7 +28,7 @@ const LOOPBACK = '127.0.0.1';
 /** This node's current announcement and its LAN listener (`gate`). Both are replaced every 15 minutes. */
 interface OwnAnnouncement {
   readonly announcement: Announcement;
-  /** The announced topic tags, by this node's address in each network. */
+  /** The salted hashes of this node's topic names that it announces, by its own address in each network. */
   readonly members: ReadonlyMap<string, readonly string[]>;
   readonly gate: Listening;
 }
@@ -86,7 +86,7 @@ class MdnsNearby implements Nearby {
     await this.#serialize(() => this.#stop());
   }
 
-  // The search for people.
+  // Searching the LAN for new people to befriend, for `node.nearby$`.
 
   #searchPeople(subscriber: Subscriber<readonly NearbyPerson[]>): () => void {
     const search = new PeopleSearch(this.#port);
@@ -261,7 +261,10 @@ class MdnsNearby implements Nearby {
   }
 }
 
-/** Pads tags to `MAX_TAGS` with random ones and sorts them, so that observers cannot count this node's topics. */
+/**
+ * Pads the announced hashes of this node's topics (tags) with random ones to a fixed number, and sorts them, so that
+ * observers cannot count the topics.
+ */
 function withDecoys(tags: readonly string[]): readonly string[] {
   const noise = Array.from({ length: MAX_TAGS - tags.length }, () => randomDigits().slice(0, 8));
   return [...tags, ...noise].sort();

@@ -10,7 +10,10 @@ import type { PeerId } from '../../base/ids.ts';
 import type { PairingEffect, PairingInput, Pairing } from './pairing.ts';
 
 export const NEARBY = 'nearby';
-/** The mark of local pokes, whose data is a {@link PairingInput}. */
+/**
+ * The mark of the pokes by which this node passes its user's actions, such as choosing or accepting a person, to the
+ * pairing state machine.
+ */
 export const COMMAND = 'nearby-command';
 const COMMITMENT = 'nearby-commitment';
 const NONCE = 'nearby-nonce';

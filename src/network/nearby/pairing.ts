@@ -13,11 +13,14 @@ import type { PeerId } from '../../base/ids.ts';
 
 /** Pairing attempts that the user may start without accepting anybody. */
 const MAX_TRIES = 3;
-/** The most pairing attempts to remember that peers began with a commitment, and that the user has not answered. */
+/** The most pairing attempts to remember that other peers have begun, and that this node's user has not answered. */
 const MAX_CALLERS = 32;
 
 export type PairingInput =
-  /** The user chose this peer. `nonce`: 32 random hex digits, new each time. */
+  /**
+   * The user chose to pair with this peer. `nonce`: this node's random input to the six-digit code that both users will
+   * compare; 32 hex digits, new each time.
+   */
   | { readonly type: 'Greeted'; readonly peer: PeerId; readonly nonce: string }
   | { readonly type: 'CommitmentReceived'; readonly from: PeerId; readonly commitment: string }
   | { readonly type: 'NonceReceived'; readonly from: PeerId; readonly nonce: string }
@@ -36,7 +39,10 @@ export type PairingEffect =
 
 export interface PairingHashes {
   commitment(of: PeerId, nonce: string): string;
-  /** The six-digit code for two pairs of id and nonce. Symmetric, so both sides get the same. */
+  /**
+   * Derives the six-digit code that two users compare, from each side's peer id and nonce. The order of the arguments
+   * does not matter, so both sides get the same code.
+   */
   code(one: readonly [PeerId, string], other: readonly [PeerId, string]): string;
 }
 
@@ -44,18 +50,18 @@ interface PairingAttempt {
   /** This node's nonce, which exists once the user has chosen to pair with the peer. */
   nonce: string | undefined;
   isNonceSent: boolean;
-  /** The peer's commitment. */
+  /** The hash by which the peer has committed to its nonce, before either side reveals one. */
   commitment: string | undefined;
 }
 
 export class Pairing {
   readonly #self: PeerId;
   readonly #hashes: PairingHashes;
-  /** Attempts in progress, by peer, oldest first. */
+  /** The pairing attempts in progress, by peer, oldest first. */
   readonly #attempts = new Map<PeerId, PairingAttempt>();
   /**
-   * Peers whose pairing code the user has seen but not accepted. If the user accepts one, that attempt no longer counts
-   * against the limit on pairing attempts.
+   * Peers whose six-digit pairing code the user has seen but not accepted yet. The user has only a few pairing
+   * attempts, and gets one back by accepting a peer in this set.
    */
   readonly #compared = new Set<PeerId>();
   #tries = 0;
@@ -85,8 +91,8 @@ export class Pairing {
     if (this.#tries >= MAX_TRIES) return [{ type: 'Refuse', reason: 'too-many-tries' }];
     this.#tries += 1;
     const before = this.#attempts.get(peer);
-    // If this node has already revealed a nonce to the peer, the peer's commitment from that pairing attempt is
-    // discarded, and the peer must send a new one.
+    // A commitment (the hash of the peer's nonce) that has already arrived is reused, unless this node has answered it
+    // by revealing a nonce. In that case it belongs to an earlier pairing attempt, and the peer must send a new one.
     const attempt: PairingAttempt = {
       nonce,
       isNonceSent: false,
@@ -102,7 +108,8 @@ export class Pairing {
   #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
     const attempt = this.#attempts.get(from);
     if (attempt === undefined || attempt.isNonceSent) {
-      // The peer starts a new attempt. The user must choose the peer again, so that this node uses a fresh nonce.
+      // The peer starts a new pairing attempt. This node continues only once its user chooses that peer (again), which
+      // gives it a fresh nonce.
       this.#attempts.delete(from);
       this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
       this.#trim();

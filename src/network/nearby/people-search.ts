@@ -65,7 +65,8 @@ export class PeopleSearch {
 
   async #greet({ host, port }: DiscoveredPerson): Promise<Greeted> {
     const { peer, release } = await this.#port.greet(nearbyAddress(`ws://${host}:${port}`, ANY_KEY));
-    // If the search has ended during the dial, `#links` is a closed RxJS Subscription, and releases the link at once.
+    // Release the link when the search for people ends. If it has ended during the dial, `add` releases the link at
+    // once, as any closed RxJS Subscription does.
     this.#links.add(release);
     if (this.#links.closed) throw timedOut(NOT_GREETED);
     this.#waiting.get(peer)?.reject(refused('You greeted this person again.', 'again'));

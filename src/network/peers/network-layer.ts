@@ -55,7 +55,10 @@ import { TopicNames } from './wire/blinded-topic-names.ts';
 
 const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-server.ts'));
 
-/** The most peers with address hints from {@link NetworkLayer.told} (our choice: the members of a hundred groups). */
+/**
+ * The most peers for which to remember address hints: unsigned addresses that other peers gave for them (our choice:
+ * the members of a hundred groups).
+ */
 const MAX_HINTED_PEERS = 1_000;
 
 /** The node's network options, already validated. */
@@ -127,7 +130,8 @@ export class NetworkLayer {
   #discovers: boolean | 'all';
   /**
    * The links that are kept only because the node connects to every member that it learns of, with `discover('all')`.
-   * Maps each peer to the function that releases its link, least recently named peer first.
+   * Maps each peer to the function that releases its link, ordered by when the node last heard of the peer, oldest
+   * first.
    */
   readonly #members = new Map<PeerId, () => void>();
   #stopStun: () => void = () => undefined;
@@ -262,7 +266,7 @@ export class NetworkLayer {
     return this.#links.peers();
   }
 
-  /** All linked peers and all pals, in either direction, each with whether it has a link now. */
+  /** All peers that are linked, that the user added, or that added the user, each with whether it has a link now. */
   get known(): ReadonlyMap<PeerId, boolean> {
     const known = [...this.#connections.all].filter(({ peer, link }) => link !== undefined || this.isNear(peer));
     return new Map(known.map(({ peer, link }) => [peer, link !== undefined]));
@@ -318,8 +322,8 @@ export class NetworkLayer {
   }
 
   /**
-   * Leaves all topics and ignores what peers send from now on. Subscribers are not told that their subscriptions end,
-   * which would be final: they see a lost link at `close`, and resubscribe on the next one.
+   * Leaves all topics and ignores what peers send from now on. Remote subscribers are not kicked, because a kick ends a
+   * subscription for good. They only see the link go down when the node closes, and resubscribe on the next link.
    */
   leave(): void {
     this.#directAddresses.leave();
@@ -390,8 +394,8 @@ export class NetworkLayer {
    */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
-      // The overlay keeps the link open while its request to the peer is pending, so this method can release the link
-      // that it dialled at once.
+      // Ask the peer to become a neighbour. The overlay now keeps the link open for that request, so this method can
+      // give up its own hold on the link.
       this.overlays.memberAt(topic, peer);
       release();
     };
@@ -410,7 +414,7 @@ export class NetworkLayer {
 
   /**
    * Changes whether this node dials strangers that other peers introduce. With `all`, it also keeps a link to every
-   * peer given to {@link linkTo}.
+   * member that it learns of, whose address records the caller passes to {@link linkTo}.
    */
   discover(how: boolean | 'all'): void {
     this.#discovers = how;
@@ -430,8 +434,8 @@ export class NetworkLayer {
   }
 
   /**
-   * Keeps a link to the peer with this address record, but only while {@link discover} is set to `all`. The addresses
-   * are vetted as a stranger's. Ignores a bad record.
+   * Keeps a link to the peer with this address record, if the node is set to connect to every member that it learns of,
+   * with `discover('all')`. The addresses get the same checks as any stranger's. An invalid record is ignored.
    */
   linkTo(record: Uint8Array): void {
     const checked = this.#addresses.checkContact(record);
@@ -562,8 +566,8 @@ export class NetworkLayer {
         this.#driver.dispatch({ type: 'Linked', peer, address, isRelayed });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
-          // The pals agent has sent its hello by now, so this node's watches on the peer's agents, which must follow
-          // that hello, can be sent. If the link was replaced meanwhile, they are sent when the new link comes up.
+          // This node's watches on the peer's agents must follow the pals agent's hello, which has been sent by now. If
+          // another link has replaced this one meanwhile, stop: the watches are sent after the hello on that link.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);

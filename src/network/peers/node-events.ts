@@ -56,7 +56,7 @@ export type NodeEvent =
   | { readonly type: 'stopped'; readonly agent: string; readonly error: HearsayError }
   /**
    * Data on disk was unreadable, and the node continues without it. Or the database refuses writes for now, and new
-   * data waits outside it: then the error is `HEARSAY_STORE_FAILED`.
+   * data waits in the journal: then the error is `HEARSAY_STORE_FAILED`.
    */
   | { readonly type: 'damaged'; readonly error: HearsayError };
 

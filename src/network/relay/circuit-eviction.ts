@@ -6,8 +6,8 @@ import { maxBy } from '../../base/util/fair-eviction.ts';
  * newest circuit of the range that has the most, provided that this range has more than the caller's range would have.
  * So one range cannot lock out the others.
  * @param calls the relay's circuits, oldest first
- * @param shortCalls the number of an address range's recent short-lived circuits. They count too, or eight ranges that
- *   keep closing and reopening circuits would take all slots
+ * @param shortCalls the number of an address range's recent short-lived circuits. They count too, or a few ranges could
+ *   take all slots by closing and reopening circuits all the time
  */
 export function circuitToEvict<Call extends { readonly hostPrefix: string }>(
   calls: readonly Call[],

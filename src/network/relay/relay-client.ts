@@ -141,7 +141,10 @@ class RelayListener implements Listening {
     );
   }
 
-  /** Handles a failed standby connection. After `MAX_FAILURES`, the reservation is lost once no connection is left. */
+  /**
+   * Handles a failed standby connection by opening another. After `MAX_FAILURES` failures in a row it stops trying, and
+   * reports the reservation as lost once the last standby connection has gone.
+   */
   #failed(): void {
     this.#failures += 1;
     if (this.#abort.signal.aborted) return;

@@ -328,8 +328,9 @@ export class RelayServer {
 }
 
 /**
- * Whether there is room for one more circuit or pending connection from the IP address range `prefix`. If `items` is
- * full, it evicts one of another range, if the eviction policy allows.
+ * Whether there is room for one more circuit or pending connection from the IP address range `prefix`. If there are
+ * already `max` of them, it makes room by ending one from the range that has the most, provided that this range has
+ * more than `prefix` would have.
  */
 function makeRoom<Item extends { readonly hostPrefix: string }>(
   items: readonly Item[],

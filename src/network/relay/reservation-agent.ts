@@ -7,7 +7,7 @@ import { poke, refuse } from '../../base/agent.ts';
 import type { Agent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** The agent's name, the same on every node. */
+/** The name of the agent that requests and grants relay reservations. It is the same on every node. */
 export const RESERVATION_AGENT = 'carrier';
 /** The wire on which the node hands the agent each outgoing {@link ReservationRequest}. */
 export const RESERVE_WIRE = '/wish';

@@ -11,7 +11,10 @@ import type { Connection, ConnectionListener } from '../../transport/transport.t
  */
 export const READY = 1;
 
-/** The remote host and the relay's host that a connection reports once it has become part of a relayed circuit. */
+/**
+ * The hosts that a connection reports once it has become part of a relayed circuit: `remoteHost` for the peer at the
+ * other end, and `carrier` for the relay.
+ */
 export interface HandoverInfo {
   readonly remoteHost: string;
   readonly carrier?: string | undefined;

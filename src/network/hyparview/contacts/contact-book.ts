@@ -51,7 +51,11 @@ export class ContactBook {
     return true;
   }
 
-  /** Adds a saved entry. Call it in the order of {@link entries}. */
+  /**
+   * Adds a member that was read from disk. Members must be restored in the order in which they were saved, which has
+   * former neighbours first.
+   * @param worked whether the member is a former neighbour
+   */
   restore(contact: OverlayContact, worked: boolean): void {
     const before = this.#entries.length;
     if (this.heardOf(contact) && worked && this.#worked === before) this.#worked += 1;

@@ -1,7 +1,7 @@
 /**
- * Chooses when to probe a topic's address book, and which entries, to heal partitions (test/rules.md#address-book).
- * With HyParView's views alone, a partitioned topic stays partitioned. Measured: after 20 shuffle intervals apart no
- * halves met again; with probes, all did. Sans-I/O.
+ * Chooses when to send a probe, a Neighbor request that heals partitions, and to which of a topic's known members
+ * (test/rules.md#address-book). HyParView alone does not heal them. Measured on overlays that were cut in two for 20
+ * shuffle intervals: without probes none merged again, and with probes all did. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
@@ -46,9 +46,9 @@ export function pickProbe(
 
 /**
  * Whether to probe (send a Neighbor request to) a peer that a rendezvous node introduced, and that may not be in the
- * topic. A node with enough neighbours probes only occasionally, in case the topic is partitioned. It then probes known
- * members too, since they can replace neighbours that forward nothing. A node with too few neighbours always probes,
- * even after it has found a member, so that the introducer cannot tell which of the introduced peers was the member.
+ * topic. With enough neighbours, this node probes only occasionally, in case the topic is partitioned; that includes
+ * peers already known to be members, which can replace neighbours that forward nothing. With too few, it probes every
+ * introduced peer. If it stopped at the first member that it found, the rendezvous node could tell which peer that was.
  */
 export function shouldProbeStranger(neighbors: number, random: Random): boolean {
   return neighbors < ENOUGH_NEIGHBORS || random.below(RARE_PROBE_ODDS) === 0;

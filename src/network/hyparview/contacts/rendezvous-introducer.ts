@@ -24,8 +24,8 @@ interface Seeker {
   /** Pals are introduced only to pals, so that strangers do not learn this node's pals. */
   readonly isPal: boolean;
   /**
-   * A cursor over the requests for introductions, which are numbered in order of arrival. The senders of all requests
-   * up to this number have already been introduced to this peer, or skipped.
+   * How far the introductions to this peer have got. Requests for introductions (Seek) are numbered in order of
+   * arrival, and the senders of all requests up to this number have been introduced to this peer, or skipped.
    */
   toldTo: number;
 }

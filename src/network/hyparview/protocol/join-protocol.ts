@@ -45,9 +45,9 @@ export class JoinProtocol {
   onJoin(from: PeerId, { generation, leaf, record }: Join): void {
     const { active } = this.#views;
     const contact = { peer: from, record };
-    // If both peers have sent each other a request at once, both requests count as accepted (test/rules.md#h17), and
-    // both sides identify the new link by the larger of the two requests' generation numbers. If we sent a Join, its
-    // JoinReply still brings contacts.
+    // If this node has a request of its own pending to the joining peer, both requests count as accepted
+    // (test/rules.md#h17). Each request proposes a number to identify the new link (its generation), and both sides
+    // take the larger. If our request is a Join, it stays pending, because its reply lists other members.
     const crossing = this.#search.requests.get(from);
     const accepted = this.#views.mayAdmit(from, leaf) && (leaf || crossing !== undefined || this.#hasRoom(from));
     if (accepted) {

@@ -37,9 +37,9 @@ export class NeighborProtocol {
     const contact = { peer: from, record };
     const crossing = this.#search.requests.get(from);
     if (crossing !== undefined) {
-      // If both peers have sent each other a request at once, both requests count as accepted without a reply, and both
-      // sides identify the new link by the larger of the two requests' generation numbers. If we sent a Join, its
-      // JoinReply still brings contacts.
+      // Both peers have sent each other a request at once, so both requests count as accepted without a reply. Each
+      // request proposes a number to identify the new link (its generation), and both sides take the larger. If our
+      // request is a Join, it stays pending, because the peer still answers a Join with a list of other members.
       if (crossing.purpose !== 'join') this.#search.requests.take(from);
       return this.#onGranted(crossing, Math.max(crossing.generation, generation), null);
     }
@@ -127,8 +127,9 @@ export class NeighborProtocol {
   }
 
   /**
-   * Pairs up peers whose Neighbor requests were refused, since each has a free slot (test/rules.md#offers). Returns the
-   * peer refused recently before `contact`, or else remembers `contact` for the next one.
+   * Finds another peer to suggest to `contact`, whose Neighbor request this node refuses. Refused peers all have a free
+   * slot, so they can link to each other (test/rules.md#offers). Returns the last peer that was refused, if that was
+   * recently. Otherwise it remembers `contact`, to suggest it to the next peer that is refused.
    */
   #pairUp(contact: OverlayContact): OverlayContact | null {
     const before = this.#lastRefused;

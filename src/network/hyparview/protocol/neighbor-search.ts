@@ -28,7 +28,8 @@ export class NeighborSearch {
   readonly #step: StepContext;
   readonly #views: PartialViews;
   /**
-   * Peers that did not become neighbours when asked, or that dropped us, since the last `repair` or `shuffle` timer.
+   * Peers not to ask again for now, because they did not become neighbours when asked, or dropped this node. The set is
+   * cleared at each shuffle, and at each timed retry to fill the active view.
    */
   readonly #avoided = new Set<PeerId>();
   /** Peers to send a Join to, one after another. At most 8. */
@@ -61,7 +62,10 @@ export class NeighborSearch {
     );
   }
 
-  /** Sends a Join or a Neighbor request. The caller has checked {@link mayAsk}. */
+  /**
+   * Sends a Join or a Neighbor request. The caller must first check with {@link mayAsk} that the peer is eligible, and
+   * that there is room for another pending request.
+   */
   ask(contact: OverlayContact, purpose: PendingRequest['purpose'], priority: Priority): void {
     const { role, me } = this.#views;
     this.#generation = (this.#generation + 1) % U32;
@@ -76,7 +80,10 @@ export class NeighborSearch {
     this.#setRequestsTimer();
   }
 
-  /** Adds a neighbour as {@link PartialViews.link} does, and resets the repair back-off. */
+  /**
+   * Makes a peer a neighbour, and resets the back-off between attempts to fill the active view.
+   * @returns the neighbour that it displaced, if any
+   */
   link(
     contact: OverlayContact,
     leaf: boolean,
@@ -126,8 +133,9 @@ export class NeighborSearch {
   }
 
   /**
-   * Like {@link fill}, but first asks `offer`, a peer that the last reply suggested, unless that peer has refused
-   * lately: two full nodes could name each other forever.
+   * Sends Neighbor requests to fill the free slots of the active view, first to `offer`: a peer that another peer has
+   * just suggested. `offer` is skipped if it has refused this node lately. Otherwise two peers with full views could
+   * send this node back and forth between them forever.
    */
   fillWith(offer: OverlayContact | null): void {
     if (offer !== null && this.#freeSlots() > 0 && !this.#avoided.has(offer.peer) && this.mayAsk(offer))
@@ -144,7 +152,10 @@ export class NeighborSearch {
     else this.fillWith(offer);
   }
 
-  /** Excludes a peer from this node's Neighbor requests until the next `repair` or `shuffle` timer. */
+  /**
+   * Excludes a peer from this node's Neighbor requests until the next shuffle, or the next timed retry to fill the
+   * active view.
+   */
   avoid(peer: PeerId): void {
     keepNewest(this.#avoided, this.#config.passiveViewSize + MAX_CONTACTS - 1);
     this.#avoided.add(peer);
@@ -230,8 +241,9 @@ export class NeighborSearch {
 
   #nextCandidate(): OverlayContact | undefined {
     if (this.requests.isFull) return undefined;
-    // This test is cheaper than the full check in `mayAsk`, which took 17 % of a simulation of 100,000 nodes. It need
-    // not exclude this node and its neighbours, because the passive view contains neither.
+    // This is a shortened form of `mayAsk`, the check whether a peer may be sent a request, which took 17 % of the time
+    // of a simulation of 100,000 nodes. It need not exclude this node and its neighbours, because the passive view
+    // contains neither.
     const isOpen = ({ peer }: OverlayContact): boolean => !this.#avoided.has(peer) && !this.requests.has(peer);
     return pick(this.#views.passive.contacts.filter(isOpen), this.#random);
   }

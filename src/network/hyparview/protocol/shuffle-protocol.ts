@@ -135,7 +135,10 @@ export class ShuffleProtocol {
     if (this.#views.isNeighbor(previous)) this.#step.send(previous, reply);
   }
 
-  /** Contacts from a neighbour that is about to send a Disconnect (test/rules.md#h7). */
+  /**
+   * Adds to the passive view the contacts that a neighbour suggests as its replacements, just before it sends a
+   * Disconnect (test/rules.md#h7).
+   */
   #onPartingContacts(from: PeerId, contacts: readonly OverlayContact[]): void {
     const link = this.#views.active.get(from);
     if (link === undefined || link.sentParting) return this.#step.ignore(from, 'ShuffleReply', 'unknown-reply');

@@ -8,7 +8,7 @@ interface Walk {
   readonly origin: PeerId;
   readonly nonce: number;
   readonly previous: PeerId;
-  /** The peer to which the Shuffle was forwarded. Only its reply is accepted. */
+  /** The peer to which the Shuffle was forwarded. A ShuffleReply is passed back only if it comes from this peer. */
   next: PeerId;
   readonly sinceMs: number;
 }
@@ -16,7 +16,10 @@ interface Walk {
 export class ShuffleRoutes {
   readonly #max: number;
   readonly #memoryMs: number;
-  /** The routes, oldest first. An array, because it is short and usually empty. */
+  /**
+   * The previous and next hop of each Shuffle that this node has forwarded, oldest first. An array suffices, because
+   * the list is short and usually empty.
+   */
   readonly #walks: Walk[] = [];
 
   constructor(max: number, memoryMs: number) {

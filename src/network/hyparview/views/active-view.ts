@@ -17,7 +17,7 @@ export interface NeighborLink {
   generation: Generation;
   /** When this node last answered a Shuffle from the neighbour; `-Infinity` if never. */
   shuffledMs: number;
-  /** Shuffles forwarded for the neighbour since `walksSinceMs`. */
+  /** How many of this neighbour's Shuffles this node has forwarded in the current window of their rate limit. */
   walks: number;
   walksSinceMs: number;
   /**
@@ -91,9 +91,10 @@ export class ActiveView {
 
   /**
    * The next hop of a random walk: a random neighbour other than the two given, through a long-lived link if possible.
-   * HyParView takes any link, but then walks end at newcomers, which have no other links yet, and cluster those that
-   * joined through the same contact. Also, an attacker that floods Joins holds the young links, and would capture the
-   * walks of other newcomers (measured: 91 to 98 % of them reached the overlay; with long-lived links, all did).
+   * HyParView takes any link, which has two drawbacks. Walks end at newcomers, which have no other links yet, so peers
+   * that joined through the same contact form a cluster. And an attacker that floods Joins holds most young links, so
+   * it captures the walks that should find neighbours for honest newcomers. Measured under that attack: with any link,
+   * 91 to 98 % of the newcomers reached the overlay; with long-lived links, all did.
    */
   nextHop(except: PeerId, orExcept: PeerId, nowMs: number): NeighborLink | undefined {
     const others = this.#members.filter(({ contact: { peer } }) => peer !== except && peer !== orExcept);

@@ -25,7 +25,10 @@ export class PartialViews {
   readonly #config: OverlayConfig;
   readonly #random: Random;
   readonly #step: StepContext;
-  /** Until when each dismissed peer is refused. Holds the latest `passiveViewSize` peers. */
+  /**
+   * For each former neighbour that was dropped for sending mostly useless rumors, the time until which it is refused.
+   * Holds at most as many peers as the passive view, and forgets the oldest.
+   */
   readonly #dismissed = new Map<PeerId, number>();
   #hasChurn = true;
 
@@ -121,7 +124,10 @@ export class PartialViews {
     this.demote(link);
   }
 
-  /** Drops a neighbour that sent mostly useless rumors, and refuses it as a neighbour for `dismissedMs`. */
+  /**
+   * Drops a neighbour that sent mostly useless rumors, and refuses it as a neighbour for the next `config.dismissedMs`
+   * milliseconds.
+   */
   dismiss(link: NeighborLink): void {
     const { peer } = link.contact;
     this.disconnect(link, 'dismissed', null);

@@ -91,7 +91,10 @@ export class AddressBook {
   readonly #options: AddressBookOptions;
   readonly #reader = new AddressRecordCache();
   readonly #entries = new Map<PeerId, KnownPeer>();
-  /** Each topic's known members, least recently used topic first. They hold ids only; `#entries` has the addresses. */
+  /**
+   * The peer ids of each topic's known members, least recently used topic first. Their addresses are stored once for
+   * all topics, in `#entries`.
+   */
   readonly #topics = new Map<string, ContactBook>();
 
   constructor(options: AddressBookOptions) {
@@ -147,8 +150,9 @@ export class AddressBook {
   }
 
   /**
-   * Stores a record if it is newer. It may come from any peer, because it is signed. A record from its own signer also
-   * replaces a newer one: the signer's clock may have been ahead when it made that one. Never throws.
+   * Stores an address record if it is newer than the stored one. Any peer may deliver it, because it is signed. If the
+   * signer itself delivers it, it is stored even if it seems older: the signer's clock may have been ahead when it made
+   * the stored one. Never throws.
    * @param from the peer that sent the record
    */
   learn(bytes: Uint8Array, nowMs: number, from: PeerId | '' = ''): LearnResult {
@@ -194,8 +198,8 @@ export class AddressBook {
   }
 
   /**
-   * Reads the bytes of {@link toBytes}, without records that have expired. It evicts no peer, because a starting node
-   * does not know its pals yet. The next change of the book enforces `maxRecords`.
+   * Decodes a saved address book, and drops the records that have expired. It does not enforce the book's size limit,
+   * because pals are exempt from it, and a starting node does not know its pals yet. The next change of the book does.
    * @throws HearsayError `HEARSAY_STORE_DAMAGED`
    */
   static fromBytes(bytes: Uint8Array, options: AddressBookOptions, nowMs: number): AddressBook {

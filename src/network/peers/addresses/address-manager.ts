@@ -20,8 +20,9 @@ const SEQ_KEY = 'address-seq';
 /** The delay that batches writes of the address book (our choice: lost changes are learned again on connect). */
 const WRITE_DELAY_MS = 1_000;
 /**
- * The delay that batches writes of topics' members, which change often at first (our choice: with 200 topics, writing
- * each second costs a third of the idle CPU).
+ * How long changes to the lists of topics' members are batched before they are written to disk. The lists change often
+ * while an overlay forms (our choice: with 200 topics, a write each second would take a third of an idle node's CPU
+ * time).
  */
 const TOPICS_WRITE_DELAY_MS = 10_000;
 
@@ -174,8 +175,8 @@ export class AddressManager {
   }
 
   /**
-   * Records that the peer was reached at the address. A new address is written at once: it may come from an invite, and
-   * be the only one known for the peer.
+   * Records that the peer was reached at the address. A new address is saved to disk at once: it may come from an
+   * invite, and be the only one known for the peer.
    */
   worked(peer: PeerId, address: string): void {
     if (this.#book.worked(peer, address, this.#options.clock.now())) this.#write();

@@ -35,7 +35,8 @@ export class DirectAddresses {
 
   /**
    * Creates the set of direct addresses, which is empty until `listen` is called.
-   * @param changed called when the direct addresses change, once {@link settle} has started the reporting
+   * @param changed called when the direct addresses change, but not while the node starts, which ends with a call of
+   *   {@link settle}
    */
   constructor(config: DirectAddressesConfig, changed: () => void) {
     this.#config = config;
@@ -129,7 +130,8 @@ export class DirectAddresses {
 
   #directNow(): readonly string[] {
     const { announce } = this.#config;
-    // A node with announced addresses, such as a public name, does not reveal its LAN addresses.
+    // If the user gave addresses in the option `announce`, such as a public name, wildcard listeners are not expanded,
+    // so that the node does not reveal its LAN addresses.
     const own = announce.length === 0 ? this.#listening.flatMap(this.#expand) : this.#listening;
     return [...announce, ...(this.#portMappings?.addresses ?? []), ...own];
   }

@@ -21,8 +21,8 @@ export class PortMappings {
   }
 
   /**
-   * Whether the address comes from a port mapping through which no public host has connected yet. Routers report
-   * mappings that do not work.
+   * Whether the address comes from a port mapping through which no public host has connected yet. That matters because
+   * some routers confirm a mapping that does not work.
    */
   isUnproven(address: string): boolean {
     return !this.#isProven && this.addresses.includes(address);

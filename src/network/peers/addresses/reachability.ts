@@ -12,11 +12,12 @@ export interface Reach {
    * relays, from wherever those can be dialled. `network`: only its own network. `nobody`: it has to dial others.
    */
   readonly who: 'anybody' | 'through-friends' | 'network' | 'nobody';
-  /** A sentence for the user that explains `who`, and says what would help. */
+  /** A sentence for the user that says from where the node can be dialled, and how to improve that. */
   readonly text: string;
   /**
-   * Whether your friends get your messages while this node is offline, and what would help. Absent without an open
-   * group that has others in it. `group.keepers$` emits when it may have changed.
+   * A sentence for the user that says whether friends get their messages while this node is offline, and how to improve
+   * that. Absent unless an open group has other members. Read it again when a group's list of keepers
+   * (`group.keepers$`) changes.
    */
   readonly offline?: string;
 }

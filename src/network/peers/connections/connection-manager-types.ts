@@ -4,7 +4,9 @@ import type { NodeLimits } from '../../../base/limits.ts';
 import type { PalsEvent } from '../../../pals/core/types.ts';
 
 /**
- * Why a link is needed, apart from being pals: an app watches or pokes the peer, or the user named it or its address.
+ * Why a link to a peer is needed, other than that it is a pal. `request`: an app watches or pokes the peer.
+ * `bootstrap`: it is a bootstrap node. A symbol stands for one other caller that needs the link, such as a topic with
+ * bootstrap addresses of its own.
  */
 export type LinkReason = 'request' | 'bootstrap' | symbol;
 
@@ -17,8 +19,8 @@ export interface NextAction {
   readonly how: 'dial' | 'door' | 'direct' | 'end';
   readonly atMs: number;
   /**
-   * Why the last attempt failed. no-answer: no address answered. lost: the link ended. full: all links of this node are
-   * needed. refused: the peer refused a reservation. broken: the reservation failed.
+   * Why the last attempt failed. no-answer: no address answered. lost: the link ended. full: this node is at its link
+   * limit, and can spare none. refused: the peer refused a reservation. broken: the reservation failed.
    */
   readonly why?: 'no-answer' | 'lost' | 'full' | 'refused' | 'broken';
 }
@@ -83,7 +85,10 @@ export type ConnectionInput =
   | { readonly type: 'Released'; readonly target: string; readonly why: LinkReason }
   /** An agent or a topic of this node, or the peer itself, stopped using the link, which may now be idle. */
   | { readonly type: 'Unused'; readonly peer: PeerId }
-  /** A link came up or migrated. `address`: the dialled address, unless it is short-lived. */
+  /**
+   * A link came up, or moved to another connection. `address`: where this node dialled the peer; `undefined` for an
+   * inbound link, and for an address from LAN discovery, which soon changes.
+   */
   | {
       readonly type: 'Linked';
       readonly peer: PeerId;
@@ -91,15 +96,15 @@ export type ConnectionInput =
       readonly isRelayed: boolean;
     }
   /**
-   * The pals agent has sent its hello on the new link, so the peer now answers requests for other pals' addresses
-   * (Find).
+   * The pals agent has sent its hello on the new link, which tells the peer whether this node has added it. From now on
+   * the peer can be asked for other pals' addresses (Find), which it reveals only to mutual pals.
    */
   | { readonly type: 'Greeted'; readonly peer: PeerId }
   /** The link went down. `isBroken`: it failed, and neither side closed it. */
   | { readonly type: 'LinkLost'; readonly peer: PeerId; readonly reason: string; readonly isBroken: boolean }
   /**
-   * The dials of a `Search` effect have ended. `peer`: the peer that answered, if any. `isForeign`: only services other
-   * than hearsay answered.
+   * The dials of all addresses of `target`, which a `Search` effect requested, have ended. `peer`: the peer that
+   * answered, if any. `isForeign`: only services other than hearsay answered.
    */
   | {
       readonly type: 'Searched';
@@ -115,7 +120,10 @@ export type ConnectionInput =
   | { readonly type: 'Woken' }
   /** The reservation at `peer` is open, and others can dial this node at `address`. */
   | { readonly type: 'ReservationOpened'; readonly peer: PeerId; readonly address: string }
-  /** A `Reserve` failed, or the reservation with the relay address `address` was lost. */
+  /**
+   * A request for a relay reservation at `peer` failed, or the open reservation with the relay address `address` was
+   * lost.
+   */
   | {
       readonly type: 'ReservationClosed';
       readonly peer: PeerId;
@@ -136,7 +144,7 @@ export type ConnectionEffect =
   | { readonly type: 'End'; readonly peer: PeerId }
   /** Ask the pal `at` for the address record of `sought`. */
   | { readonly type: 'Find'; readonly at: PeerId; readonly sought: PeerId }
-  /** Request a relay reservation at the peer, and listen there. If one is open already, only renew it. */
+  /** Request a relay reservation at the peer, and accept callers through it. If one is open already, only renew it. */
   | { readonly type: 'Reserve'; readonly peer: PeerId }
   | { readonly type: 'DropReservation'; readonly address: string }
   /** This node's relay addresses have changed. */

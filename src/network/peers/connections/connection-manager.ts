@@ -7,8 +7,9 @@
  *     comes no later than it would have after a link of 5 s.
  *   - The more pals are missing, the less often each is dialled. Strangers are counted separately, so that they do not
  *     slow the dials of pals.
- *   - Mutual pals are asked for the address of a missing pal, or of a peer that an app needs. Both sides ask when they
- *     connect to such a pal. So if both have moved, the one that connects later finds the other.
+ *   - Mutual pals are asked for the address of a pal without a link, or of a peer that an app needs. A node asks
+ *     whenever it connects to a mutual pal. If two pals have both moved, each gives its new address to a common pal on
+ *     connecting, and the one that connects later learns the other's there.
  *   - While others cannot dial this node, it holds reservations at two relays that it dialled.
  *   - A relayed link becomes direct if hole punching succeeds.
  *   - The side that dialled closes a link, a second after its last use.
@@ -39,7 +40,7 @@ import type {
 const ADDRESS_REDIAL_MS = 10_000;
 /**
  * How long an unused link stays open (our choice: another topic may soon need it, and this node's subscriptions over it
- * can end first).
+ * get time to end in an orderly way).
  */
 const LINGER_MS = 1_000;
 /**
@@ -47,7 +48,10 @@ const LINGER_MS = 1_000;
  * the same as between a topic's attempts to heal a partition).
  */
 const FIND_INTERVAL_MS = 60_000;
-/** The most missing pals to ask one peer about at once (our choice). Larger sets are sampled at random. */
+/**
+ * The most pals without a link whose addresses one peer is asked for at once (our choice). If there are more, a random
+ * sample is taken.
+ */
 const MAX_SOUGHT = 16;
 /** Relays at which to hold a reservation (our choice: two, so that one may be offline). */
 const MAX_RESERVATIONS = 2;
@@ -56,8 +60,8 @@ const MAX_RESERVATIONS = 2;
  */
 const RESERVATION_RETRY_MS = { first: 1_000, max: 30 * 60_000 };
 /**
- * Creating an invite link waits for a relay address to put into it, but no longer for a relay at which this many
- * reservations were lost.
+ * An invite link should contain a relay address, so its creation waits for a pending reservation. It does not wait for
+ * a relay at which more than this many reservations have failed.
  */
 const MAX_AWAITED_LOSSES = 3;
 const MAX_HOLE_PUNCH_DELAY_MS = 24 * 60 * 60_000;
@@ -132,8 +136,8 @@ export class ConnectionManager {
 
   /**
    * Ranks the link to a peer: `needed` for a pal or an address that the user named, `used` while something else uses
-   * it, or else `idle`. An app's watch or poke makes it only `used`, because a stranger can get an app to subscribe to
-   * it.
+   * it, or else `idle`. Only `needed` links are safe from eviction at the link limit. An app's watch or poke does not
+   * earn that rank, because a stranger can get an app to subscribe to it.
    */
   needOf(peer: PeerId): LinkNeed {
     const known = this.#peers.get(peer);
@@ -200,8 +204,8 @@ export class ConnectionManager {
     const wasWanted = isWanted(known);
     if (type === 'near' || type === 'away') known.hasAddedUs = type === 'near';
     else known.isPal = type === 'meet';
-    // A change of friendship may make the peer accept a relay reservation or hole punching that it refused, so the
-    // pending delay is cancelled and the action is planned anew.
+    // The peer may have refused a relay reservation or hole punching only because the two were no pals. Now that the
+    // friendship has changed, cancel the back-off, so that the next attempt is planned anew.
     if (known.next?.how !== 'dial') known.next = undefined;
     if (!wasWanted && known.isPal) this.#search(known);
     if (type === 'part') this.#releaseIfUnwanted(known);
@@ -260,8 +264,9 @@ export class ConnectionManager {
   }
 
   /**
-   * Whether `maxLinks` allows another dial. Peers that are no pals get half of the slots. Only links to pals and to
-   * addresses that the user named count as taken slots, because all others can be evicted.
+   * Whether the limit on links, `maxLinks`, allows another dial. A peer that is no pal is dialled only below half of
+   * that limit. Pending dials count against it, and so do links to pals and to addresses that the user named. Other
+   * links do not, because they can be evicted to make room.
    */
   #mayDial(entry: DialTarget): boolean {
     const room = this.#options.limits.maxLinks / (isStranger(entry) ? 2 : 1) - this.#searches.size;
@@ -284,7 +289,7 @@ export class ConnectionManager {
     // its reverse proxy during a restart.
     if (isForeign && entry.peer === undefined) entry.failures = Infinity;
     entry.peer = peer ?? entry.peer;
-    // Even after a successful dial, the link may have closed again before this input arrived.
+    // Check the link itself and not the dial's result: the link may have closed again before that result arrived.
     if (this.#isLinked(entry.peer)) this.#found(entry);
     else this.#backOff(entry, 'no-answer');
   }
@@ -333,10 +338,10 @@ export class ConnectionManager {
     known.link = known.next = undefined;
     this.#linked.delete(known);
     if (known.reservation?.address === undefined) this.#dropReservation(known);
-    // A link that lasted `STABLE_MS` resets the redial back-off. So does a shorter link that broke without either side
-    // closing it, so that a flaky connection is redialled within seconds. The delay then counts from when the link
-    // would have lasted `STABLE_MS`, so a peer gains nothing by faking a failure. A link that the peer closes early on
-    // purpose does not reset the back-off.
+    // The redial back-off is reset if the link lasted long enough to count as stable (`STABLE_MS`). It is also reset if
+    // the link broke earlier without either side closing it, so that a flaky connection is redialled within seconds.
+    // That redial waits as if the link had lasted `STABLE_MS`, so a peer cannot cause faster redials by faking
+    // failures. A link that the peer closes early on purpose does not reset the back-off.
     const mayRestart = restartMs === this.#nowMs || isBroken;
     for (const entry of this.#dialled()) {
       if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;
@@ -418,8 +423,8 @@ export class ConnectionManager {
   /** Plans the retry of a reservation: soon, or much later if the relay refused. */
   #onReservationClosed(known: PeerState, address: string | undefined, why: 'refused' | 'broken'): void {
     const { reservation, link } = known;
-    // Ignore the report if it is about another relay reservation than the current one: after a broken link, the relay
-    // may answer two requests.
+    // Ignore the closing of any relay reservation but the current one. There can be two, because a request is repeated
+    // after a broken link, and the relay may answer both.
     if (reservation !== undefined && reservation.address === address) {
       known.reservation = undefined;
       this.#relays.delete(known);

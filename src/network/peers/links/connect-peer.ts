@@ -29,8 +29,8 @@ export async function connectPeer(
     links.connect(formatAddress(parseAddress(address).url, peer), options);
   const page = pageHost();
   const [near, far] = splitByLikelihood(addresses, page === undefined ? [...ownHosts(), '127.0.0.1'] : [page]);
-  // A browser may prompt the user before it dials another private network. So it dials the unlikely addresses (`far`)
-  // only after the likely ones (`near`) have failed.
+  // A browser may prompt the user before it dials a private network other than the page's. So it first dials the
+  // addresses that are likely reachable from here (`near`), and the rest (`far`) only if those fail.
   const rounds = page === undefined ? [[...near, ...far]] : [near, far];
   const errors: unknown[] = [];
   for (const round of rounds) {

@@ -20,7 +20,7 @@ export interface ConnectionDriverPort {
   readonly clock: Clock;
   readonly identity: Identity;
   readonly links: Pick<AnyLinks, 'disconnect' | 'isDialled' | 'isUp' | 'listenAtRelay' | 'search'>;
-  /** There is a link to the node at an address that our user named. */
+  /** Reports that a link to `peer` is up at an address that the user named, such as a bootstrap address. */
   found(peer: PeerId, address: string): void;
   /** Asks the peer `at` for the address record of `sought`. */
   find(at: PeerId, sought: PeerId): void;
@@ -40,7 +40,10 @@ export class ConnectionDriver {
   readonly #port: ConnectionDriverPort;
   /** The listeners of open relay reservations, by relay address. */
   readonly #relayListeners = new Map<string, Listening>();
-  /** The conditions of pending {@link until} calls, checked after each input. */
+  /**
+   * One check for each caller that waits, with {@link until}, for a condition on relay reservations. All run after each
+   * input of the connection manager.
+   */
   readonly #waiting = new Set<() => void>();
   readonly #inputs: ConnectionInput[] = [];
   #isStepping = false;

@@ -25,8 +25,9 @@ const WINDOW_MS = 60_000;
  */
 const MAX_KNOWN = 1_000;
 /**
- * The most hosts whose dials are counted, and the most trusted hosts (our choice: ten times as many as a topic dials in
- * a minute).
+ * The size limit of two tables: the hosts whose recent dials are counted for the rate limit, and the hosts that are
+ * trusted because the user named them or a pal was reached there (our choice: ten times as many hosts as a topic dials
+ * in a minute).
  */
 const MAX_HOSTS = 1_000;
 /**

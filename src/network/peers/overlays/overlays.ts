@@ -71,7 +71,10 @@ const WINDOW_MS = 10_000;
  * (our choice: more topics than any node runs).
  */
 const MAX_DECLINED = 256;
-/** A peer's rate limit on overlay messages grows by `maxOverlayMessages` for every 100 open topics (our choice). */
+/**
+ * A peer may send `limits.maxOverlayMessages` more overlay messages in each rate-limit window for every this many
+ * topics that are open on this node (our choice).
+ */
 const TOPICS_PER_BUDGET = 100;
 /** A peer that exceeds the rate limit on overlay messages by this factor is disconnected (our choice). */
 const DISCONNECT_FACTOR = 10;
@@ -119,8 +122,8 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Loads the HyParView code on demand. Peers that ask for a topic meanwhile are declined, and this node asks them in
-   * turn once it joins that topic.
+   * Loads the HyParView code on demand. Peers that ask to join a topic meanwhile are declined. Once this node has
+   * joined that topic, it asks those peers to become its neighbours.
    */
   async load(): Promise<void> {
     this.#TopicOverlay ??= (await loadOverlay()).TopicOverlay;
@@ -164,9 +167,9 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Joins the overlay of an agent's topic while the agent watches `/member/<name>` or `/leaf/<name>`, as `withGossip`
-   * does. The agent gets a fact whenever a neighbour comes or goes. In a browser, the answer to the watch waits for
-   * {@link load}, and is a refusal if loading fails.
+   * Handles a local agent's watch of `/member/<topic>` or `/leaf/<topic>`, by which `withGossip` joins the topic's
+   * overlay in that role for as long as the watch lasts. The agent gets a fact whenever a neighbour comes or goes. In a
+   * browser, the answer waits for the HyParView code to load, and is a refusal if loading fails.
    */
   watch(path: string, watcher: LocalWatcher): () => void {
     if (this.#TopicOverlay === undefined) return this.#watchOnceLoaded(path, watcher);
@@ -289,8 +292,9 @@ export class Overlays implements LocalSource {
   }
 
   recordChanged(record: Uint8Array): void {
-    // A node that joined as a leaf for lack of an address becomes a full member once it has one. This matters because a
-    // user with several devices opens groups before the node listens, and two leaves never become neighbours.
+    // A node without an address joins overlays as a leaf, and is promoted here once it has one. Leaves cannot be each
+    // other's neighbours, so nodes must not stay leaves only because they joined before they listened. That happens at
+    // the start of a node whose user has several devices, which opens its groups first.
     const isDialable = this.#port.addresses.own.length > 0;
     for (const { overlay, wantedRole } of this.#running.values())
       overlay.recordChanged(record, isDialable && wantedRole === 'member');
@@ -298,8 +302,9 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Declines a request for an unknown topic at once, so that the peer need not wait. The reply echoes the peer's
-   * blinded name for the topic. If the topic opens here while the link lasts, this node asks the peer in turn.
+   * Declines a peer's request to join a topic that is not open here, so that the peer need not wait for a timeout. The
+   * reply echoes the hashed (blinded) topic name from the request. If the topic opens here while the link lasts, this
+   * node asks that peer to become its neighbour.
    */
   #decline(peer: PeerId, name: string, { type, ...message }: WireOverlayMessage): void {
     const generation = 'generation' in message ? message.generation : 0;

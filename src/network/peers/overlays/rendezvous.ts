@@ -42,7 +42,10 @@ const SEEK_AFTER_MS = 1_000;
  * peers at once).
  */
 const MAX_WAITING = 64;
-/** The most nodes to remember as introducers (our choice: more than anybody configures). */
+/**
+ * The most peers to remember as having answered a request for introductions (our choice: more bootstrap nodes than
+ * anybody configures).
+ */
 const MAX_INTRODUCERS = 256;
 
 export class Rendezvous {
@@ -101,7 +104,8 @@ export class Rendezvous {
   }
 
   /**
-   * Handles a Strangers message, by queueing the peers that it introduces for probing.
+   * Handles the answer to a request for introductions (a Strangers message). The peers that it introduces are queued,
+   * to be asked to become neighbours in this node's topics.
    * @returns the reason, if some of them are ignored
    */
   told(from: PeerId, strangers: readonly OverlayContact[]): 'unasked-strangers' | 'too-many-strangers' | undefined {
@@ -120,8 +124,9 @@ export class Rendezvous {
 
   readonly #seek = (): void => {
     if (!this.#port.isSeeking()) return;
-    // Introductions are accepted only from the peers in `#asked`. So that set is cleared here, just before asking them
-    // again, and not when the new request is scheduled: answers to the previous one may arrive in between.
+    // To ask all bootstrap nodes and pals for introductions again, forget which ones were asked. This must not happen
+    // any earlier, such as when the new request is scheduled: answers are accepted only from peers in `#asked`, and
+    // answers to the previous request may still arrive until now.
     if (this.#isAnew) this.#asked.clear();
     this.#isAnew = false;
     for (const host of this.#port.hosts()) {

@@ -76,12 +76,16 @@ export class TopicOverlay {
   /** Peers whose links this overlay needs: neighbours, and peers with a pending request. HyParView bounds both. */
   readonly #used = new Set<PeerId>();
   readonly #timers = new Set<() => void>();
-  /** The Join or Neighbor request to send once each pending dial succeeds. All dials are to peers in `#used`. */
+  /**
+   * For each peer that is being dialled, the Join or Neighbor request to send once the dial succeeds. Each of these
+   * peers is also in `#used`, the set of peers whose links this overlay needs.
+   */
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
-   * The latest peers that declined a Join or Neighbor request because they do not know the topic. For privacy, whether
-   * this node asks them again must not depend on whether it has neighbours. Otherwise one of them could introduce some
-   * peer X, see this node's requests stop, and so learn that X is a member of the topic.
+   * The latest peers that declined a Join or Neighbor request because they do not know the topic. These outsiders must
+   * not learn whether this node has neighbours, so it asks them again in the same way with and without any. Otherwise
+   * an outsider could introduce some peer X, see that this node then stops asking, and conclude that X is a member of
+   * the topic.
    */
   readonly #outside = new Set<PeerId>();
   /**
@@ -144,7 +148,8 @@ export class TopicOverlay {
 
   /**
    * Passes this node's new address record to HyParView.
-   * @param isDialable promotes this node from the `leaf` role to `member`
+   * @param isDialable whether others can dial this node now, in which case it stops being a leaf and becomes a full
+   *   member
    */
   recordChanged(record: Uint8Array, isDialable: boolean = false): void {
     this.#step({ type: 'RecordChanged', record, isDialable });
@@ -160,7 +165,10 @@ export class TopicOverlay {
     this.#step(joins ? { type: 'JoinRequested', contacts: [contact] } : { type: 'ProbeRequested', contact });
   }
 
-  /** Asks a newly linked peer again if it declined before, because it may have opened the topic since. */
+  /**
+   * Handles a new link. If the peer earlier declined to become a neighbour because it did not know the topic, it is
+   * asked again, since it may have opened the topic meanwhile.
+   */
   linkUp(peer: PeerId): void {
     if (this.#outside.has(peer)) this.hostUp(peer);
   }

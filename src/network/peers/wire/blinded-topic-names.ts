@@ -20,9 +20,15 @@ const MAX_KNOWN = 4_096;
  */
 export const MAX_PEERS = 4_096;
 
-/** The cached blinded topic names between this node and one peer. Each direction has its own. */
+/**
+ * The cached blinded names (keyed hashes that hide topic names on the wire) for the messages between this node and one
+ * peer. A topic has a different blinded name in each direction.
+ */
 interface Names {
-  /** This node's name for each topic. `theirs` holds the peer's. */
+  /**
+   * For each topic, the keyed hash that stands for it in this node's messages to the peer. `theirs` is for the opposite
+   * direction.
+   */
   readonly ours: Map<string, string>;
   readonly theirs: Map<string, string>;
   /** The topic for each blinded name that the peer uses in its messages to this node. */
@@ -43,7 +49,7 @@ export class TopicNames {
     this.#running = running;
   }
 
-  /** Our name for a topic in messages to that peer. */
+  /** The blinded name (keyed hash) that stands for a topic in this node's messages to the peer. */
   of(peer: PeerId, topic: string): string {
     const { ours } = this.#between(peer);
     const known = ours.get(topic);
@@ -54,7 +60,7 @@ export class TopicNames {
     return name;
   }
 
-  /** The peer's name for a topic in messages to us. */
+  /** The blinded name (keyed hash) that stands for a topic in the peer's messages to this node. */
   by(peer: PeerId, topic: string): string {
     const { theirs, topics } = this.#between(peer);
     const known = theirs.get(topic);
@@ -76,8 +82,8 @@ export class TopicNames {
   }
 
   /**
-   * Finds the topic for one of this node's own blinded names, which a peer that does not know the topic echoes in its
-   * refusal.
+   * Finds the topic for a blinded name (keyed hash) that this node sent to the peer. A peer that does not know a topic
+   * cannot compute a name of its own for it, so its refusal echoes this node's.
    */
   returned(peer: PeerId, name: string): string | undefined {
     for (const [topic, ours] of this.#between(peer).ours) if (ours === name) return topic;

@@ -10,8 +10,8 @@ import type { AnyLinks } from '../../../transport/links/links.ts';
 export type PieceReceiver = (piece: Uint8Array, leftBytes: number, form: number) => void;
 
 /**
- * The offset, in a bulk transfer's label, of the byte that says how the data is encrypted (`form`). It follows the
- * 4-byte transfer number.
+ * Each piece of a bulk transfer has a small header, its label: a 4-byte transfer number, then one byte that says how
+ * the data is encrypted (its form). This is the offset of that byte.
  */
 const FORM_AT = 4;
 
@@ -56,7 +56,10 @@ export class BulkTransfers {
     return this.#links.isRelayed(peer);
   }
 
-  /** Passes a piece to its receiver. Drops it if no such transfer is awaited from this peer. */
+  /**
+   * Passes a received piece of a bulk transfer to the callback that awaits it. Drops the piece if this node has not
+   * requested that transfer from this peer.
+   */
   received(from: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void {
     if (label.length <= FORM_AT) return;
     const awaited = this.#awaited.get(new DataView(label.buffer, label.byteOffset).getUint32(0));

@@ -16,8 +16,8 @@ import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
  */
 export type NodeMessage =
   /**
-   * Subscribes to a path of the receiver's agent. `topic` is the agent's blinded topic name (blinded-topic-names.ts).
-   * Answered by WatchAck.
+   * Subscribes to a path of the receiver's agent. `topic` is a keyed hash of the agent's name, which only nodes that
+   * know the name can recognise (blinded-topic-names.ts). Answered by WatchAck.
    */
   | { readonly type: 'Watch'; readonly sub: number; readonly topic: string; readonly path: string }
   /** The answer to a Watch. `refused` is "" when accepted. */
@@ -36,7 +36,10 @@ export type NodeMessage =
   | { readonly type: 'PokeAck'; readonly number: number; readonly refused: string }
   /** A signed address record: the sender's own, or that of a peer whose address the receiver asked for with a Find. */
   | { readonly type: 'Record'; readonly record: Uint8Array }
-  /** Requests a BarrierAck once the receiver has processed all earlier messages, and its watches are answered. */
+  /**
+   * A flush barrier. The receiver answers with a BarrierAck once it has processed all earlier messages, and the sender
+   * has answered all of the receiver's subscription requests (Watch).
+   */
   | { readonly type: 'Barrier'; readonly number: number }
   | { readonly type: 'BarrierAck'; readonly number: number }
   /** A message of a topic's overlay: see src/network/hyparview/messages.ts. */
@@ -48,7 +51,10 @@ export type NodeMessage =
    * notices of rumors that the sender has dropped.
    */
   | { readonly type: 'Rumors'; readonly sub: number; readonly records: Uint8Array }
-  /** The subscriber's answers to Rumors: requests and acknowledgements. */
+  /**
+   * A subscriber's answers to `Rumors` messages: requests for rumors that were only announced, and acknowledgements of
+   * those received.
+   */
   | { readonly type: 'Receipts'; readonly sub: number; readonly records: Uint8Array };
 
 export type Decoded =

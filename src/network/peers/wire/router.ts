@@ -1,7 +1,7 @@
 /**
  * Routes the messages between nodes, and tracks watches and pokes in both directions. It touches no socket itself. A
- * watch lasts until the publisher kicks it or the subscriber leaves. So a refused watch may still be accepted later,
- * and each new link sends the watch again.
+ * watch ends only when the publisher kicks it or the subscriber leaves. It survives a refusal, since the publisher may
+ * accept it later, and a lost link, since it is sent again on each new one.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -151,7 +151,8 @@ export class MessageRouter {
 
   /**
    * Calls back once the peer has processed everything that we sent so far, and the watches of both sides on each other
-   * are answered. Fails with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`, and with `HEARSAY_CLOSED` when the node closes.
+   * are answered. Fails with `HEARSAY_TIMEOUT` after `limits.pokeTimeoutMs`, and with `HEARSAY_CLOSED` when the node
+   * closes.
    */
   barrier(peer: PeerId, done: (error?: HearsayError) => void): void {
     if (this.#closed) done(closed());
@@ -419,8 +420,8 @@ export class MessageRouter {
   }
 
   /**
-   * Releases the link if no request to the peer is open, and forgets the peer's `PeerSession` once there is neither a
-   * link nor a watch, poke or barrier in either direction.
+   * Tells the connection manager that the link to the peer is no longer needed, if this node has no open poke or watch
+   * there. Also drops the peer's state once there is neither a link nor a watch, poke or barrier in either direction.
    */
   #tidy(peer: PeerId, session: PeerSession): void {
     const wanted = session.pokes.size > 0 || [...session.watches.values()].some((watch) => !watch.refused);

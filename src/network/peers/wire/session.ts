@@ -14,7 +14,10 @@ export interface OutgoingWatch {
   readonly watcher: Watcher;
   /** Whether the peer has answered the watch on the current link. */
   answered: boolean;
-  /** Whether the last answer was a refusal. The watch remains, because an acceptance may follow. */
+  /**
+   * Whether the peer's last answer to this watch was a refusal. A refused watch stays open, because the peer may accept
+   * it later.
+   */
   refused: boolean;
 }
 
@@ -83,8 +86,8 @@ export class PeerSession {
    */
   isDraining = false;
   /**
-   * Whether this node has processed the events queued before the peer's latest Barrier message. The acknowledgement
-   * then waits only for the answers to this node's watches.
+   * Whether this node has processed the events that were queued when the peer's latest flush barrier arrived. If so, it
+   * acknowledges the barrier as soon as the peer has answered all of this node's watches.
    */
   isDrained = false;
   #last: number;
