@@ -153,12 +153,15 @@ const GOSSIP_APP: Readonly<Record<keyof GossipApp, true>> = { ...SHARING_APP, pu
 const OBJECT_APP: Readonly<Record<keyof ObjectApp<unknown>, true>> = { ...SHARING_APP, call: true };
 
 /**
- * The most events from an agent's start that `events$` replays to each subscriber (our choice: more than a person
- * reads).
+ * Events that an agent emits while it starts come before anybody can subscribe, so `events$` replays them to each
+ * subscriber, up to this many (our choice: more than a person reads).
  */
 export const MAX_START_EVENTS = 100;
 
-/** The config that a group reports. Its messages reach all members, however many hops away they are. */
+/**
+ * The fixed gossip config that is shown for a group, which has no config of its own. It has the highest hop limit and
+ * no restrictions, because a group's messages reach all members.
+ */
 const GROUP_CONFIG: GossipConfig = Object.freeze({ hops: 15, hear: 'anybody', tell: 'anybody', pass: false });
 /** Events that a peer can trigger with every message, and which are therefore sampled. */
 const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'invalid-data']);
@@ -166,7 +169,7 @@ const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'inva
 /** Implements `App`, `GossipApp` and `ObjectApp`. For an agent without gossip, the rumor streams never emit. */
 export class RunningApp implements App {
   readonly name: string;
-  /** Whether this object stands for a group's in-memory flooding (its broadcast), and not for an agent. */
+  /** Whether this handle controls the flooding of a group's messages. All other handles control an agent. */
   readonly isGroup: boolean;
   /**
    * The object behind `app.call`, with one function for each replicated method of the object that `withGossip` wraps.
@@ -178,7 +181,7 @@ export class RunningApp implements App {
   readonly #our: PeerId;
   /** Returns all pals and connected peers, each with whether it is connected. */
   readonly #peers: () => ReadonlyMap<PeerId, boolean>;
-  /** Records the events emitted before the user could subscribe. Subsequent events go to `#events`. */
+  /** The events that the agent emitted while it started, before the user could subscribe. `events$` replays them. */
   readonly #startEvents = new ReplaySubject<AgentEvent>(MAX_START_EVENTS);
   readonly #events = new Subject<AgentEvent>();
   readonly #rumors = {
@@ -254,7 +257,7 @@ export class RunningApp implements App {
   }
 
   peek(path: string): unknown {
-    // For compatibility, `app.peek()` without a path is allowed on an agent without `withGossip`.
+    // For compatibility with existing callers, the path may be omitted if the agent is not under `withGossip`.
     if (path !== undefined || this.gossips) expectText('path', path);
     if (!this.#open) throw notRunning(this.name);
     if (this.isGroup) return path === CONFIG_PEEK ? GROUP_CONFIG : undefined;
@@ -348,15 +351,18 @@ export class RunningApp implements App {
   }
 
   /**
-   * Prepares a rumor for the app's streams. For a call of a wrapped object, `data` becomes the method's argument,
-   * without the Lamport timestamp and the encoded payload.
+   * Prepares a rumor for streams such as `received$`. If the rumor is a method call of a replicated object, its data
+   * are replaced by just the method's argument, without the call's Lamport timestamp and encoded payload.
    */
   #shown<R extends Rumor>(rumor: R): R {
     const wrapped = this.#wrapped;
     return wrapped?.methods.includes(rumor.mark) === true ? { ...rumor, data: wrapped.argumentOf(rumor.data) } : rumor;
   }
 
-  /** Wraps a stream to track its subscribers, so that no reports are built while it has none. */
+  /**
+   * Wraps a stream such as `received$` to track whether it has subscribers, so that the runtime does not build a value
+   * for each rumor while nobody listens.
+   */
   #watched<T>(stream: Subject<T>): Observable<T> {
     return new Observable<T>((subscriber) => {
       const subscription = stream.subscribe(subscriber);
@@ -368,7 +374,10 @@ export class RunningApp implements App {
     });
   }
 
-  /** Turns per-rumor reports and tracing on or off, depending on which streams have subscribers. */
+  /**
+   * Makes the runtime produce values for the streams of rumors, such as `received$`, and for `trace$` only while they
+   * have subscribers.
+   */
   #updateObservers(): void {
     this.isFollowed = Object.values(this.#rumors).some(({ observed }) => observed);
     this.#host.rumors(this.name)?.trace(this.#traces.observed ? (step) => this.#traces.next(step) : undefined);
@@ -403,7 +412,7 @@ export class RunningApp implements App {
 
   close(): Promise<void> {
     if (this.#open) {
-      // Complete the streams first, because their subscribers may still read the agent.
+      // Complete the app's Observables before the agent stops, because a subscriber may call `peek` when they complete.
       this.endStreams();
       this.#open = false;
       this.#host.stop(this.name);

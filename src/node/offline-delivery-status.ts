@@ -1,4 +1,7 @@
-/** Adds offline delivery to `node.reach`: keepers store the messages of groups, but not those of apps among friends. */
+/**
+ * Adds to `node.reach` whether friends get the user's messages while this node is offline. Keepers store the messages
+ * of groups, but not the rumors of apps that gossip outside a group.
+ */
 import type { Reach } from '../network/peers/addresses/reachability.ts';
 
 /** Says who can reach a node, and what its friends receive while it is offline. */

@@ -51,8 +51,8 @@ export interface NodeOptions {
    */
   readonly link?: string;
   /**
-   * Used with the option `link`: receives six digits to show to the user. The existing device shows the same digits
-   * when it asks its user to confirm the new one.
+   * Called while the option `link` adds this node to a person's devices, with six digits to show to the user. The
+   * existing device shows the same digits when it asks its user to confirm the new one.
    */
   readonly showCode?: (code: string) => void;
   /**

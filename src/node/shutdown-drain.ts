@@ -45,8 +45,8 @@ export class ShutdownDrain {
   }
 
   /**
-   * Like {@link flush} for several agents, including the events that they cause in each other. Returns the
-   * unacknowledged rumors by the agent's name.
+   * Waits for the queued events of several agents, including those that they cause in each other, and then for
+   * connected peers to acknowledge their rumors. Returns the rumors that remain unacknowledged, by the agent's name.
    */
   flushAll(names: readonly string[]): Promise<ReadonlyMap<string, Unacknowledged>> {
     return this.#flush(names, (done) => this.#host.barrier(() => this.#host.barrier(done)));

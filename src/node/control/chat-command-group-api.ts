@@ -18,8 +18,8 @@ import type { RoleChange, ShownRoles } from './role-changes.ts';
 /** How many stored messages a chat shows first (our choice: a screen). */
 const LATEST = 20;
 /**
- * How long {@link isHere} waits for a file's first report of progress (our choice). A file on this computer reports
- * within this time. A file whose download was never requested does not report at all.
+ * To learn whether an attachment is on this computer, the chat waits this long for its first progress event (our
+ * choice). A stored file emits one within this time. A file whose download was never requested emits none.
  */
 const PROGRESS_MS = 1_000;
 
@@ -95,7 +95,7 @@ export type ChatUpdate =
 /**
  * Opens, creates or joins a group for `hearsay chat`.
  * @param nameOrLink the name of a group, or an invite to one
- * @param as the user's own name for the group of a friend
+ * @param as the local name to give the group, if it is joined by an invite
  * @throws HearsayError as `node.group` and `node.accept` do
  */
 export async function enter(node: HearsayNode, nameOrLink: string, as?: string): Promise<ChatGroup> {

@@ -6,11 +6,11 @@ import type { PalLinkStatus } from '../../network/peers/connections/pal-status.t
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-agent-config-client.ts';
 
-/** The name of the agent that knows the address of the node's web page. */
+/** The name of the local agent that answers a peek with the URL of the node's web page, if the node serves one. */
 export const PAGE = 'page';
 /**
- * The name of the agent that holds the settings of the command `hearsay up` that `hearsay config set` can change while
- * it runs: `period`, `update` and `connect`, named after its flags.
+ * The name of the agent that holds those flags of `hearsay up` which `hearsay config set` can change at run time:
+ * `period` (the time between test messages), `update` (whether to dial introduced peers) and `connect` (peers to dial).
  */
 export const UP = 'hearsay/up';
 

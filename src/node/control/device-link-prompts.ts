@@ -1,6 +1,6 @@
 /**
- * The node's side of `hearsay link`: asks the user at the terminal to confirm each new device. The prompt of
- * `node.me.link` goes to the terminal, and the answer is matched by the code that both devices show.
+ * The node's side of the command `hearsay link`, which adds a device to the user's own. It asks the user at the
+ * terminal to confirm each new device, and matches each answer to its question by the code that both devices show.
  */
 import { filter, firstValueFrom, Observable, Subject, takeUntil } from 'rxjs';
 import type { Me, Newcomer } from '../../groups/devices/me-types.ts';
@@ -58,7 +58,10 @@ export class DeviceLinkPrompts {
     });
   }
 
-  /** Answers a prompt. After a yes, it resolves when the new device is online. */
+  /**
+   * Passes on the user's answer to whether the new device that shows `code` is theirs. After a yes, it resolves when
+   * that device is online.
+   */
   async answer({ code, isOurs }: LinkAnswer): Promise<void> {
     const answer = this.#asked.get(code);
     this.#asked.delete(code);

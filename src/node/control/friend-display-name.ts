@@ -5,8 +5,9 @@ import type { HearsayNode } from '../hearsay-node.ts';
 const NAME_LABEL = /^name: /;
 
 /**
- * The user's name for the friend, or the friend's name in a group, or else the user's labels. A keeper is in no group
- * of its friends, so it only has the labels.
+ * The name to show for a friend: the one that the user gave them, or else their own name in a shared group, or else the
+ * labels that the user put on them. The labels are for a node that only acts as a keeper, which shares no group with
+ * its friends.
  */
 export function friendName(pals: Pick<HearsayNode['pals'], 'people'>, peer: string): string | undefined {
   const { name, lists = [] } = pals.people().find(({ devices }) => devices.some((device) => device === peer)) ?? {};

@@ -1,5 +1,6 @@
 /**
- * The search in the local network behind `hearsay pals nearby`. It stays alive while the command polls every second.
+ * Searches the local network for people to befriend, for `hearsay pals nearby`. The command polls every second, and the
+ * search keeps running between its requests.
  */
 import { firstValueFrom } from 'rxjs';
 import type { Subscription } from 'rxjs';
@@ -11,14 +12,17 @@ export class NearbySession {
   readonly #node: HearsayNode;
   /** The people with whom the user has begun to pair (`greet`) during this search of the local network, by peer id. */
   readonly #greeted = new Map<string, Greeted>();
-  /** The subscription that sustains the search between two requests. */
+  /**
+   * A subscription to `node.nearby$`, which keeps the search of the local network running between the command's
+   * requests.
+   */
   #search: Subscription | undefined;
 
   constructor(node: HearsayNode) {
     this.#node = node;
   }
 
-  /** Lists the people found so far, and starts a search unless one is running. */
+  /** Lists the people found so far in the local network, and starts searching it unless a search is running. */
   people(): Promise<readonly NearbyPerson[]> {
     if (this.#search?.closed !== false) {
       this.#search = this.#node.nearby$.subscribe({ error: () => undefined });

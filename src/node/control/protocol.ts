@@ -21,15 +21,15 @@ const text = z.string().max(512);
  */
 export type ControlRequest =
   /**
-   * `status` returns `NodeStatus`, and `peers` all `PeerRow`s. `nearby` returns the people who look for friends, as
-   * `{ id, name }`, in a search that lasts ten minutes. `page` returns a `PageAddress`. `backup` returns a backup with
-   * its data in base64.
+   * `status` returns the node's status (`NodeStatus`), and `peers` one `PeerRow` for each peer. `nearby` starts a
+   * ten-minute search of the local network, and returns the people there who look for friends, as `{ id, name }`.
+   * `page` returns the address of the node's web page. `backup` returns a backup with its data in base64.
    */
   | { readonly do: 'status' | 'peers' | 'nearby' | 'page' | 'backup' }
   | { readonly do: 'rename'; readonly name: string }
   /**
-   * Links a new device to the user: streams each `DeviceLinkUpdate` until the client leaves. With `answer`, it answers
-   * a prompt and returns `null`.
+   * Adds a device to the user's own. Without `answer`, it streams an invite link and then each device that uses it,
+   * until the client leaves. With `answer`, it admits or rejects one such device, and returns `null`.
    */
   | { readonly do: 'link'; readonly answer?: LinkAnswer | undefined }
   /**
@@ -52,8 +52,9 @@ export type ControlRequest =
   /** Returns the `PalRow` of each pal, or with `list` only of the pals with that label. */
   | { readonly do: 'pals'; readonly list: string | null }
   /**
-   * Opens a group. `place` is its name or an invite to it, and `as` the user's own name for it. Returns
-   * `{ name, me, entered }`, where `entered` is `again`, `new` or `invited`.
+   * Opens, creates or joins a group. `place` is its name or an invite to it, and `as` the local name for a group that
+   * is joined. Returns the group's `name`, the user's display name (`me`), and in `entered` whether the group existed
+   * (`again`), was created (`new`) or was joined (`invited`).
    */
   | { readonly do: 'enter'; readonly place: string; readonly as: string | null }
   /** Streams `ChatUpdate`s: the latest 20 messages and the people, then everything new. */
@@ -74,8 +75,8 @@ export type ControlRequest =
    */
   | { readonly do: 'change-group'; readonly group: string; readonly change: ChatChange }
   /**
-   * Returns all `SavedBackup`s. With `revoke`, it revokes the backup of that id, and returns the groups in which that
-   * backup still works (`StillThere`).
+   * Lists the user's backups (`SavedBackup`). With `revoke`, it instead revokes the backup of that id, and returns the
+   * groups in which the revocation has not taken effect (`StillThere`).
    */
   | { readonly do: 'backups'; readonly revoke?: string | undefined }
   /** Sends a local file, given by its absolute path. */

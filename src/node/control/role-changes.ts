@@ -9,7 +9,7 @@ import { peerId } from '../../base/ids.ts';
 import { orAway } from './remove-member.ts';
 
 export type RoleChange =
-  /** Sets a person's role. With `now: false`, making somebody a reader fails while members are offline. */
+  /** Sets a person's role. Making somebody a reader fails while members are offline, unless `now` forces the change. */
   | {
       readonly type: 'role';
       readonly person: string;

@@ -34,8 +34,9 @@ import type { AppMessage } from './app-message-codec.ts';
 import { TransactionalOutbox } from './outbox.ts';
 
 /**
- * The key under which the agent saves how many messages were revoked, as after their author's removal. That count salts
- * the ids in the seen-set, so that the data of a revoked message can be published again.
+ * The key under which the agent saves how many messages were revoked, as after their author's removal. That count is
+ * part of the hash by which equal data are deduplicated. Each revocation thus changes all hashes, so the data of a
+ * revoked message can be published again without counting as a duplicate.
  */
 const REVOCATIONS = '/~/group/revocations';
 
@@ -51,9 +52,9 @@ export class GroupAgentRunner implements GroupRun {
   /** The sequence number of the last message that the agent has published since it started (its session). */
   #number = 0;
   /**
-   * How many notices that a message was revoked wait in the agent's queue. Such a message is still recorded as handled,
-   * but may have to be delivered again after the notice. So while this is above 0, messages are queued for delivery
-   * even if they are recorded as handled.
+   * The number of queued events that will tell the agent that a message was revoked. Until such an event has run, its
+   * message is still recorded as handled, although it may have become valid again and need a new delivery. While this
+   * number is above 0, the record of handled messages is therefore not used to skip queueing a delivery.
    */
   #revoking = 0;
   readonly #handled: ProcessedMessageIds;
@@ -211,8 +212,8 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Adds the agent's messages to the outbox. As in gossip outside groups, data that were seen before are skipped,
-   * unless their mark has the option `repeat`.
+   * Adds the agent's messages to the outbox. As in gossip outside groups, a message with the same mark and data as an
+   * earlier one is skipped as a duplicate, unless the app defined that mark with `repeat: true`.
    */
   #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
     const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
@@ -252,10 +253,11 @@ export class GroupAgentRunner implements GroupRun {
 }
 
 /**
- * Builds a lookup from a handled message's identifier (person, session and number) to the message in the group's log.
- * The author's device may have been linked to another person since the message was handled. The message is then revoked
- * under its previous identifier, and delivered under the new one. So if the person matches no message, the lookup goes
- * by session and number alone, and finds nothing if messages of several devices have those.
+ * Builds a lookup that finds a handled message in the group's log, given its recorded identifier: the author's person,
+ * the session (one start of the author's app) and a sequence number. The recorded person is outdated if the author's
+ * device has since been linked to another person; the message is then revoked under its old identifier, and delivered
+ * under the new one. To find it in that case, the lookup falls back to session and number alone, provided that only one
+ * device has a message with those.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();

@@ -47,7 +47,10 @@ export interface GroupRun extends WrappedRun {
    * Each is to run as an event of the app's agent.
    */
   reset(revoked: readonly Entry[]): readonly Task[];
-  /** Resolves once the group has accepted or refused all messages that the agent has committed. */
+  /**
+   * Resolves once each message that the agent has published and saved has been appended to the group's log, or refused
+   * by the group.
+   */
   flush(): Promise<void>;
   stop(): void;
 }
@@ -136,8 +139,8 @@ export class AppLogView {
   }
 
   /**
-   * This app's messages that no longer count: the newest of those revoked by their author's removal from the group, and
-   * the void ones, which a member wrote in the reader role.
+   * This app's messages that no longer count. They are those that became invalid when their author was removed from the
+   * group, of which the group retains only the newest, and those that a member wrote in the reader role.
    */
   revoked(): readonly LoggedMessage[] {
     const { apps } = this.#shell;
@@ -183,8 +186,8 @@ export class AppLogView {
   }
 
   /**
-   * Like {@link append}, but the messages of one turn share an event of the group, as those of `group.send` do. The
-   * group's log has the message after a microtask, or after {@link flush}.
+   * Appends a message to the group's log in one batch with the other messages of this turn. The log has it after a
+   * microtask, or after {@link flush}.
    * @param bytes the size of the message's data
    */
   appendBatched(message: AppMessage, bytes: number): Promise<void> {

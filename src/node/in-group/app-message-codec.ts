@@ -14,21 +14,21 @@ import type { Schema } from '../../marks/schema-validation.ts';
 import type { Random } from '../../base/random.ts';
 
 /**
- * A message is identified by its author's person, `session` and `number`. Its position in the group's log does not
- * identify it, because it can be appended twice: after a crash, in the repair of a fork, or when one group is merged
- * into another.
+ * A message of an app in a group. It is identified by its author's person, a random id for each start of the author's
+ * app (`session`), and a sequence number within that start. Its position in the group's log does not identify it,
+ * because it can be appended twice: after a crash, in the repair of a fork, or when one group is merged into another.
  */
 export interface AppMessage {
   /**
-   * A random id that is new at each start of the app, so a node on an outdated copy of its data reuses no message
-   * identifier.
+   * A random id that is new at each start of the app, and part of each message's identifier. It keeps identifiers
+   * unique even if a node restarts from an outdated copy of its data.
    */
   readonly session: string;
-  /** The message's sequence number in its session, from 1. */
+  /** The message's sequence number among those that its author's app has published since it started, from 1. */
   readonly number: number;
   readonly mark: string;
   readonly data: unknown;
-  /** The Lamport timestamp of an object's call; 0 for an agent's message. */
+  /** The Lamport timestamp, if the message is a method call of a replicated object; 0 for an agent's message. */
   readonly count: number;
 }
 

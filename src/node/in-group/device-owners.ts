@@ -1,9 +1,9 @@
 /**
  * Maps each device of a group to the person whose messages it writes. By the membership rules, a new device belongs to
- * a person once that person has admitted it and the device has signed its agreement. Its messages can arrive before the
- * agreement, and an app would then get them twice, once under each author. So here the person's claim is enough,
- * without the agreement. That gives the person no new power, because a device that was admitted only by such claims
- * agrees automatically. Sans-I/O.
+ * a person only after two statements: the person's claim, and the device's `agree`. The device's messages can arrive
+ * between the two. An app would then get them twice: first with the device as a person of its own, and again under the
+ * real person. To avoid that, the claim alone is enough here. That gives the claimant no new power, because a device
+ * that was admitted only by that person's claims agrees automatically. Sans-I/O.
  */
 import { claimantOf, isUnanswered } from '../../groups/membership/grants.ts';
 import type { Grant } from '../../groups/membership/grants.ts';

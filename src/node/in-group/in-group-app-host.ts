@@ -21,8 +21,8 @@ import { unloggedRun } from './object-without-replay.ts';
 const MAX_QUEUED_TASKS = 256;
 
 /**
- * Wraps the data of a poke while it is in the agent's queue. The handler attaches a promise to it, which resolves once
- * the message that it published is on disk.
+ * Wraps the data of a poke while it is in the agent's queue. If the poke's handler publishes a message, it sets
+ * `stored` to a promise that resolves once the message is on disk, so that the caller of the poke can wait for that.
  */
 export class Poke implements Receipt {
   readonly data: unknown;
@@ -43,7 +43,10 @@ export class InGroupAppHost {
    */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
   #isPumping = false;
-  /** The person of each authoring device at the last check, to detect when one changes. */
+  /**
+   * For each device that has written app messages, the person to whom it belonged at the last check. It serves to
+   * detect that a device has since been linked to another person.
+   */
   #people = new Map<PeerId, PeerId>();
 
   /**
@@ -139,8 +142,8 @@ export class InGroupAppHost {
   }
 
   /**
-   * Whether an authoring device, or this device, has been linked to a different person since the last call of this
-   * method.
+   * Whether this device, or one that has written app messages, belongs to another person than at the last call of this
+   * method. That happens when a user links it as one of their own devices.
    */
   #hasOtherPeople(): boolean {
     const [channel, before] = [this.#channel, this.#people];

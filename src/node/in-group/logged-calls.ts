@@ -29,8 +29,8 @@ type Prefix = readonly [length: number, number: number, person: PeerId, voids?: 
 interface SavedSnapshot extends Snapshot {
   readonly log: string;
   /**
-   * For each device, the prefix of its entries that the snapshot covers. Apart from duplicates, the calls in these
-   * prefixes are exactly those of the snapshot.
+   * For each device, how many of its first entries in the group's log the snapshot covers. The snapshot is the state
+   * after exactly the method calls in those entries, with duplicates applied once.
    */
   readonly prefixes: Readonly<Record<PeerId, Prefix>>;
 }
@@ -40,7 +40,7 @@ interface Tail {
   readonly device: PeerId;
   readonly person: PeerId;
   readonly from: number;
-  /** The sequence number of the device's last entry before the index `from`, where this list of its entries begins. */
+  /** The sequence number of the device's log entry that comes just before the first one in `entries`. */
   readonly before: number;
   readonly entries: readonly Entry[];
   /** The call in each entry; `undefined` if the entry is void or belongs to another app. */
@@ -51,10 +51,11 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppLogView;
   /**
-   * The entries that the group's log had when the object's method calls were last read from it. A snapshot must name
-   * these entries and not the current ones, since the log may grow while a replay awaits an asynchronous method.
-   * `undefined` while some calls wait to be appended to the log again, as after a merge of groups: no snapshot is saved
-   * then, because it can only refer to entries of the log.
+   * The entries that the group's log had when the object's method calls were last read from it. A snapshot of the
+   * object records which entries it covers. It must record these and not the current ones, because the log may have
+   * grown while the replay awaited an asynchronous method. `undefined` while some applied calls are not in the log,
+   * because they wait to be appended again after a merge of groups. No snapshot is saved then, since it could not
+   * record those calls.
    */
   #reading:
     { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
@@ -65,7 +66,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 
   /**
-   * Gives access to an object's calls in the group's log, and to its snapshot.
+   * Gives access to a replicated object's method calls in the group's log, and to the saved snapshot of its state.
    * @param saved a live view of the agent's saved values, valid until the agent stops
    */
   constructor(saved: Bowl['saved'], channel: AppLogView) {
@@ -133,8 +134,8 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     const { by, count, mark: method } = message;
     const name = nameOf(message);
     const id = `${name}/${by}`;
-    // `key` identifies the method call on this device, and must never change. So for the user's own calls it omits the
-    // person id, because that id changes when a group that the user had alone is merged into a friend's.
+    // `key` identifies the method call on this device, and must never change. The user's own person id can change, when
+    // their private group is merged into a friend's. For the user's own calls, `key` therefore omits the person id.
     return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
   }
 

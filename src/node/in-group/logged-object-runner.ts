@@ -28,7 +28,10 @@ export class LoggedObjectRunner implements GroupRun {
   readonly #session: string;
   /** The sequence number of the last local call since the app started (its session). */
   #number = 0;
-  /** The local call whose method has not returned yet. If its event times out, the call must not be published. */
+  /**
+   * The local method call that is still running. If the agent's event times out before the method returns, the call
+   * must not be published.
+   */
   #pending: GroupCall | undefined;
   /** True while an event is applying remote calls to the object. */
   #isBusy = false;
@@ -191,7 +194,10 @@ export class LoggedObjectRunner implements GroupRun {
     }
   }
 
-  /** Validates a copy of the call's argument, so that a method may retain and change it. */
+  /**
+   * Returns the validated argument of a method call. It is a copy, so the method may retain and change it without
+   * altering the message in the group's log.
+   */
   #argumentOf({ method, message }: GroupCall): unknown {
     const schema = this.#target.schemas.get(method);
     if (schema === undefined) throw new Error(`\`${method}\` is not among \`methods\`.`);

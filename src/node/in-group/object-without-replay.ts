@@ -1,4 +1,7 @@
-/** Runs an object with `replay: false` in a group. It has its own database, so like an agent it gets each call once. */
+/**
+ * Runs an object under `withGossip` with `replay: false` in a group. Such an object stores its own state and is never
+ * rebuilt from the log, so each method call is delivered to it exactly once, as messages are to an agent.
+ */
 import { fact } from '../../base/agent.ts';
 import type { Agent, Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -32,7 +35,8 @@ export function unloggedRun(
   };
   const agent: Agent = {
     onPoke({ mark, data }) {
-      // Validate the call and check the group's quota first, because an unlogged object cannot be rolled back.
+      // Validate the method call and check the group's quota before the method runs: this object stores its own state,
+      // so the call could not be undone if the group refused it afterwards.
       const payload = payloadOf(mark, schemas.get(mark), data);
       channel.expectWritable(data, run.outbox.bytes + payload.length);
       const applied = invoke(mark, checked(schemas.get(mark)!, dataIn(payload)), channel.me);

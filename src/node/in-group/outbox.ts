@@ -9,7 +9,7 @@ import type { AppLogView, LoggedMessage, Task } from './app-log-view.ts';
 import { ENTRY_OVERHEAD_BYTES, nameOf } from './app-message-codec.ts';
 import type { AppMessage } from './app-message-codec.ts';
 
-/** The key prefix of the saved values that hold unsent messages. The session and the number of a message follow. */
+/** The key prefix of the saved values that hold unsent messages. The message's identifier follows. */
 const OUTBOX = '/~/group/outbox/';
 
 interface UnsentMessage extends AppMessage {
@@ -20,10 +20,15 @@ interface UnsentMessage extends AppMessage {
 export class TransactionalOutbox {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppLogView;
-  /** The size of each message that is not in the group's log yet, by key. It includes uncommitted messages. */
+  /**
+   * The size of each message that is not in the group's log yet, by the key of its saved value. It includes messages
+   * whose save to the outbox has not been committed yet.
+   */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
-  /** The keys of the committed messages that still have to be appended to the group's log. */
+  /**
+   * The keys of the messages that are saved in the outbox on disk, and still have to be appended to the group's log.
+   */
   readonly #due = new Set<string>();
   #appending: Promise<unknown> = Promise.resolve();
   #isStopped = false;
@@ -57,7 +62,8 @@ export class TransactionalOutbox {
       if (this.#sizes.has(key)) this.#due.add(key);
       void this.flush();
     };
-    // Use a `deliver` effect to learn of the commit: the host performs it only once the event is on disk.
+    // The message may be appended to the group's log only after its save is on disk. To learn when that is, the agent
+    // sends itself the callback `committed` in a `deliver` effect, which the host performs only after the commit.
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
       save(key, { ...message, bytes } satisfies UnsentMessage),

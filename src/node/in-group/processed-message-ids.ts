@@ -12,8 +12,8 @@ import type { Ranges } from './interval-sets.ts';
  */
 const HANDLED = '/~/group/handled/';
 /**
- * Replaces the person id of this device's user in the keys of saved values, because that id changes when a group that
- * the user had alone is merged into a friend's.
+ * Stands for the person id of this device's user in the keys of saved values. The id itself would not be a stable key:
+ * it changes when the user's private group is merged into a friend's.
  */
 const ME = 'me';
 
@@ -72,9 +72,9 @@ export class ProcessedMessageIds {
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
     const key = `${HANDLED}${by}/${session}`;
-    // The user's own messages are normally recorded under `me` instead of the person id. But a record under the person
-    // id stays in use if it exists: this device may have handled another device's messages before the two were linked
-    // as one person.
+    // The key for the user's own messages normally has the placeholder `me` instead of the person id. But if a key with
+    // the person id already exists, it stays in use. This device then handled those messages as somebody else's, before
+    // it was linked to their author as one of that person's devices.
     return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

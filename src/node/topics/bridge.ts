@@ -1,7 +1,7 @@
 /**
  * Bridges copy messages from one topic to another. Cycles of bridges are safe: a copy is the same message as its
- * original, so each topic publishes it once. Each crossing also costs a hop, so even a message that `map` changes at
- * every bridge stops.
+ * original, so each topic publishes it once. Each crossing also costs a hop, which ends the cycle even if the bridges
+ * transform the message (the option `map`), so that each copy is new.
  */
 import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -31,10 +31,10 @@ export interface BridgeOptions {
 export type BridgeEvent =
   | { readonly type: 'Crossed'; readonly to: string; readonly published: Published }
   /**
-   * `no-hops`: the message has travelled as far as its author allows. `too-large`: it exceeds `maxMessageBytes` of the
-   * other topic.
-   * `failed`: `filter` or `map` threw, the disk failed, or another network refused the message. {@link Published} lists
-   * the other reasons.
+   * A message did not cross the bridge. `no-hops`: it has travelled as far as its author allows. `too-large`: it
+   * exceeds the size limit of the destination topic. `failed`: the bridge's callback `filter` or `map` threw, the disk
+   * failed, or another network refused the message. For the other reasons, the destination topic declined to publish
+   * it; see {@link Published}.
    */
   | {
       readonly type: 'Dropped';
@@ -96,14 +96,14 @@ export interface BridgeEnd {
 }
 
 /**
- * One direction of a bridge. Each message is held back for `waitMs`, so that it need not be copied twice if another
- * bridge between the same topics copies it meanwhile.
+ * One direction of a bridge. `waitMs` delays each message, and the bridge skips it if another bridge between the same
+ * topics has copied it meanwhile. That avoids duplicates in a network such as gossipsub.
  */
 type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
 
 /**
- * The most messages that one bridge holds back at a time, to give another bridge the chance to copy them first (our
- * choice: 64 MB with the longest messages).
+ * A bridge can delay each message, in case another bridge between the same topics copies it first. This is the most
+ * messages that it delays at a time (our choice: 64 MB if all have the largest size).
  */
 const MAX_WAITING = 1_000;
 

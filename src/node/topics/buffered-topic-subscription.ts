@@ -16,12 +16,15 @@ import type { UnreadLimits } from './unread-queue.ts';
 export interface TopicSubscription extends AsyncIterableIterator<Uint8Array>, AsyncDisposable {
   /** The number of messages that this reader lost because it read too slowly. */
   readonly lost: number;
-  /** Ends the reader. Its unread messages wait for the next one, unless another reader got them. Safe to call twice. */
+  /**
+   * Ends this reader. Its unread messages are kept for the topic's next reader, except those that another reader has
+   * already received. Safe to call twice.
+   */
   close(): void;
 }
 
 export interface BufferedTopicSubscriptionPort {
-  /** Reports lost messages, when the reader reads again or closes. */
+  /** Reports how many messages the reader lost because its queue overflowed. Called when it next reads, or closes. */
   lagged(count: number): void;
   closed(unread: readonly TopicMessage[]): void;
 }

@@ -1,7 +1,8 @@
 /**
- * The format of topic messages: bytes, with a nonce if the same bytes can be sent again. Each form has a mark, `bytes`
- * or `bytes-again`, and all members read both. The nonce is part of the data, unlike the one that a mark's option
- * `repeat` adds. So a bridge between two topics copies it, and other bridges can deduplicate the message.
+ * The format of topic messages. Under the mark `bytes`, the data are just the app's bytes, and equal bytes are one
+ * message. Under the mark `bytes-again`, they are `[nonce, bytes]`, so that the same bytes can be sent again. All
+ * members read both. The nonce is in the data, and is not the hidden one that `defineMarks` can add, because a bridge
+ * must copy it: the copies that several bridges make of one message are then equal, and are deduplicated.
  */
 import type { Effect } from '../../base/agent.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -26,7 +27,10 @@ export interface TopicMessage extends TopicContent {
   readonly ours: boolean;
 }
 
-/** The size of a topic message's nonce, as for marks with the option `repeat`: 128 random bits do not collide. */
+/**
+ * The size of the nonce that makes a topic's message differ from earlier ones with equal bytes. 128 random bits do not
+ * collide.
+ */
 const NONCE_BYTES = 16;
 
 export type TopicMarks = {

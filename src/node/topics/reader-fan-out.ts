@@ -11,11 +11,15 @@ export class ReaderFanOut {
   readonly #held: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;
   #readers = 0;
-  /** For each delivered message, how many readers got it and have not given it back unread by closing. */
+  /**
+   * For each delivered message, the number of readers that received it, less those that closed without reading it. If
+   * that number drops to 0, the message is kept for the next reader.
+   */
   readonly #holders = new WeakMap<TopicMessage, number>();
   /** Emits all messages, including this node's own. */
   readonly messages$: Observable<TopicMessage> = new Observable((subscriber) => {
-    // Deliver in a microtask, so that all readers that start together get the held messages.
+    // Messages that arrived while there was no reader are delivered in a microtask, so that all readers that subscribe
+    // together get them, and not only the first.
     if (this.#held.length > 0) void Promise.resolve().then(() => this.#handOut());
     this.#readers += 1;
     subscriber.add(() => void (this.#readers -= 1));

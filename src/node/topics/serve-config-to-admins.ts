@@ -11,7 +11,10 @@ import { readConfig } from '../../wrapper/runtime-config-access.ts';
  */
 export const CONFIG_PATH = '/config';
 
-/** Answers a watch of {@link CONFIG_PATH} or of a path below it. Returns `undefined` for other paths. */
+/**
+ * Answers a peer's watch of `/config`: an admin gets the topic's gossip config, and anybody else is refused, as is a
+ * watch of a path below it. Returns `undefined` for other paths.
+ */
 export function shownConfig(path: Path, bowl: Bowl): Effect | undefined {
   if (path !== CONFIG_PATH && !path.startsWith(`${CONFIG_PATH}/`)) return undefined;
   return path === CONFIG_PATH && bowl.admin ? fact([], 'config', readConfig(bowl)) : refuse('forbidden');

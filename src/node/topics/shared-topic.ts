@@ -70,7 +70,9 @@ export interface TopicBacklog {
    * close.
    */
   has(message: TopicMessage): boolean;
-  /** Resolves once the topic has emitted all messages that the closing bridge must still copy. */
+  /**
+   * Resolves once the topic has emitted its whole backlog: the messages that a closing bridge from it must still copy.
+   */
   readonly done: Promise<void>;
 }
 
@@ -122,7 +124,7 @@ export class SharedTopic {
     this.#ready.catch(() => undefined);
   }
 
-  /** Emits all messages, including this node's own. Each subscriber counts as a reader. */
+  /** Emits all messages, including this node's own. While it has no subscriber, messages are kept for the next one. */
   get messages$(): Observable<TopicMessage> {
     return this.#inbox.messages$;
   }
@@ -168,8 +170,8 @@ export class SharedTopic {
 
   /**
    * Ends the use of the topic by one holder, such as a handle from `node.join`, and closes the topic if no holder is
-   * left. Unlike {@link release}, it waits for the neighbours to acknowledge this node's messages even if the topic
-   * stays open.
+   * left. Even if the topic stays open, it waits for the neighbours to acknowledge this node's messages, which
+   * {@link release} does not.
    */
   async leave(holder: object): Promise<void> {
     this.#holders.delete(holder);
@@ -330,7 +332,10 @@ export class SharedTopic {
     this.#inbox.takeBack(unread);
   }
 
-  /** Saves unread messages for the next reader. If the write fails, they are reported as `Missed`. */
+  /**
+   * Saves unread messages to disk for the topic's next reader. If the write fails, the event `Missed` reports their
+   * loss.
+   */
   async #hold(messages: readonly TopicMessage[]): Promise<void> {
     if (messages.length === 0) return;
     let isSaved = false;

@@ -12,11 +12,14 @@ import { contentOf, invent, topicMarks } from './message.ts';
 import type { TopicMessage, TopicMarks } from './message.ts';
 import { CONFIG_PATH, shownConfig } from './serve-config-to-admins.ts';
 
-/** The mark of the poke that publishes a {@link PublishRequest}. */
+/** The mark of the poke that asks the topic's agent to publish a message. Its data are a {@link PublishRequest}. */
 export const SAY = 'say';
 /** The path that emits each message once, as a {@link TopicMessage}, whether it is local, remote or from a bridge. */
 export const MESSAGES = '/messages';
-/** The mark of a poke that saves messages which no reader got. The next watch of {@link MESSAGES} gets them first. */
+/**
+ * The mark of the poke that asks the topic's agent to save received messages that the app has not read. The agent emits
+ * them first when the app next subscribes.
+ */
 export const HOLD = 'hold';
 /** The refusal reason for a message that the agent has already sent or received. */
 export const KNOWN = 'known';
@@ -43,8 +46,8 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
     open: { paths: [CONFIG_PATH] },
     onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
     onPoke: ({ mark, data }, bowl) => {
-      // Save the unread messages under negative numbers, so that they sort before those that arrive while the topic
-      // closes.
+      // Saved messages are emitted later in the order of their numbers. The unread ones in this poke get negative
+      // numbers, because they are older than those that arrive while the topic closes, which get positive ones.
       if (mark === HOLD)
         return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
       return mark === SAY ? publishOnce(data as PublishRequest, bowl) : refuse('not-open');

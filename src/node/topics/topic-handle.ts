@@ -46,8 +46,7 @@ export class TopicHandle implements Topic {
       map(({ bytes }) => bytes),
       takeUntil(this.#ended),
     );
-    // `Left` is always the last event, because the subject that emits it, `#left`, also ends the stream of neighbour
-    // events.
+    // The stream of neighbour events ends when the handle has left the topic, so that `Left` is always the last event.
     this.events$ = merge(defer(() => this.#neighborEvents()).pipe(takeUntil(this.#left)), this.#lagged, this.#left);
     this.#ending = shared.events$.subscribe({ complete: () => void this.leave() });
   }
@@ -118,8 +117,8 @@ export class TopicHandle implements Topic {
   }
 
   /**
-   * Registers a bridge from `source` into this topic, so that leaving this topic first waits for the pending messages
-   * of `source`.
+   * Registers a bridge from `source` into this topic, so that this topic closes only after the bridge has copied the
+   * messages that are still on their way through `source`.
    * @returns a function that undoes this
    */
   feedFrom(source: TopicHandle): () => void {
@@ -184,7 +183,7 @@ export class TopicHandle implements Topic {
   async #leave(): Promise<void> {
     this.#ended.next();
     this.#ending.unsubscribe();
-    // Disconnect afterwards, because the last messages need the links to the bootstrap addresses.
+    // Leave the topic before releasing the links to its bootstrap nodes, because the last messages still need them.
     await this.#shared.leave(this);
     this.#disconnect();
     this.#left.next({ type: 'Left' });
