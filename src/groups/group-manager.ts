@@ -265,10 +265,11 @@ export class GroupManager {
   }
 
   async #admit(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<GroupWelcome> {
-    const wasClosed = !this.running.handles.some((open) => open.name === name);
     const handle = await this.running.openForFriends(name);
-    // A closed group receives no statements, so this device may have been removed, or lost the right to invite.
-    if (wasClosed) await handle.caughtUp(CATCH_UP_MS);
+    // A closed group receives no statements, so if it has only just been opened, this device may have been removed, or
+    // lost the right to invite.
+    const openMs = Math.abs(this.#port.clock.now() - handle.openedMs);
+    if (openMs < CATCH_UP_MS) await handle.caughtUp(CATCH_UP_MS - openMs);
     const { isOwn = false, by, again = [] } = invite;
     await handle.command((core) => {
       // A device that was removed after the invite was made counts as an earlier user, whose removal ends the invite.

@@ -11,7 +11,8 @@ import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group-types.ts';
 import type { HandlePort } from './group-handle-interfaces.ts';
-import { refusalOf } from './refusal-errors.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
+import { closedError, refusalOf } from './refusal-errors.ts';
 import { APP_VALUES } from '../core/saved-group.ts';
 
 /** The part of a group's handle that closing needs. */
@@ -19,6 +20,7 @@ export interface ClosingHost {
   readonly name: string;
   readonly isClosed: boolean;
   readonly shell: GroupShell | undefined;
+  readonly protocol: GroupProtocol;
   readonly people: Group['people'];
   readonly files: Pick<AttachmentLifecycle, 'remove'>;
   departures(): Promise<Pick<RemoveAndLeaveOperations, 'signGoodbye'>>;
@@ -27,15 +29,20 @@ export interface ClosingHost {
   end(): Promise<void>;
 }
 
+type Port = Pick<HandlePort, 'our' | 'closes' | 'left' | 'moves'>;
+
+/** Aborts a `leave` that has to follow an upgrade first, since a group that is being left does not upgrade. */
+const UPGRADE_DUE = new Error();
+
 export class Closing {
   readonly #group: ClosingHost;
-  readonly #port: Pick<HandlePort, 'our' | 'closes' | 'left'>;
+  readonly #port: Port;
   #closing: Promise<void> | undefined;
   #leaving: Promise<void> | undefined;
   /** Whether the latest `leave` was for all devices of our user. */
   #isEverywhere = false;
 
-  constructor(group: ClosingHost, port: Pick<HandlePort, 'our' | 'closes' | 'left'>) {
+  constructor(group: ClosingHost, port: Port) {
     this.#group = group;
     this.#port = port;
   }
@@ -72,7 +79,13 @@ export class Closing {
       this.#port.closes(this.#leaving);
       this.#leaving.catch(() => (this.#leaving = undefined));
     }
-    return this.#leaving;
+    const { protocol } = this.#group;
+    return this.#leaving.catch(async (error: unknown) => {
+      if (error !== UPGRADE_DUE) throw error;
+      await this.#port.moves(protocol.successor);
+      if (this.#group.protocol === protocol) throw closedError(this.#group.name);
+      return this.leave(options);
+    });
   }
 
   /**
@@ -93,7 +106,10 @@ export class Closing {
   async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<void> {
     const group = this.#group;
     await this.#closing;
-    const isHeard = await (await group.departures()).signGoodbye(isEverywhere, isUrgent, successor);
+    const departures = await group.departures();
+    const isHeard = await departures.signGoodbye(isEverywhere, isUrgent, successor, () => {
+      if (!this.isClosing) throw UPGRADE_DUE;
+    });
     // Open documents save their changes first, or one could be written after the group's data are deleted.
     await group.finish();
     await group.shell!.eraseApps();

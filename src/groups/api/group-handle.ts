@@ -69,6 +69,8 @@ export class GroupHandle<T = unknown> implements Group<T> {
   #departures: RemoveAndLeaveOperations | undefined;
   #isClosed = false;
 
+  /** When the group was opened or last upgraded on this device. @internal */
+  openedMs = 0;
   /** @internal */
   readonly personal: PersonalStore<T>;
   /** @internal */
@@ -341,6 +343,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   }
 
   followShell(shell: GroupShell): Promise<void> {
+    this.openedMs = this.#port.clock.now();
     return this.#dispatcher.follow(shell);
   }
 

@@ -5,7 +5,6 @@
 import { flagsOf, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { CATCH_UP_MS } from '../membership/remove-and-leave-operations.ts';
 import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
@@ -22,9 +21,8 @@ import type { MemberAndSyncState } from './member-and-sync-state.ts';
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell | undefined;
-  departures(): Promise<Pick<RemoveAndLeaveOperations, 'remove'>>;
+  departures(): Promise<Pick<RemoveAndLeaveOperations, 'remove' | 'unheard'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
-  caughtUp(withinMs: number): Promise<void>;
   admitted(): Promise<void>;
   refusal(reason: string): Error;
 }
@@ -67,9 +65,9 @@ export class MembershipCalls {
 
   async uninvite(link?: string): Promise<void> {
     const group = this.#group;
-    const hasSiblings = group.people.some(({ me, devices }) => me && devices.length > 1);
     // The user's other devices may have made invite links that this device has to learn of before it can revoke them.
-    if (link === undefined && hasSiblings) await group.caughtUp(CATCH_UP_MS);
+    // It may not even know of such a device, if that was restored from a backup.
+    if (link === undefined) await (await group.departures()).unheard(() => [], true);
     await this.#port.invites.revoke(link, { group: group.name });
   }
 

@@ -51,6 +51,8 @@ export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void
 async function removeFrom(name: string, { our, running }: LossPort, { lost, inside }: DeviceLoss): Promise<void> {
   const group = await running.openForFriends(name);
   const departures = await group.departures();
+  // The group may have been closed until now, and the removal keeps only the messages that this device has seen.
+  if (lost.some((device) => group.shell!.members.isIn(device))) await departures.unheard(() => [], true);
   const { members } = group.shell!;
   const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));
   // Leave the removal to the friend only if one of the friend's remaining devices has signed a `profile` statement in

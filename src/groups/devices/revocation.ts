@@ -144,9 +144,10 @@ export class Revocation {
         message: 'You have no backup with this id that still works. `me.backups` lists those that do.',
         value: id,
       });
-    const backup = this.#grantsOf(id);
-    const [all, elsewhere] = [await groups.openAll(), groups.elsewhere(maker)];
+    const all = await groups.openAll();
     await catchUpWithOnline([{ handle }, ...all]);
+    // Catching up may have revealed that the backup was restored, or that its maker is in further groups.
+    const [backup, elsewhere] = [this.#grantsOf(id), groups.elsewhere(maker)];
     const intent: Unfinished = { by: maker, groups: all.map((group) => group.id) };
     this.#inCall.add(id);
     try {
@@ -256,8 +257,7 @@ export class Revocation {
   async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
     const { handle, map, groups, id } = this.#port;
     const all = await groups.openAll();
-    const open = all.flatMap((group) => (group.handle?.shell!.members.isIn(lost) === true ? group.handle : []));
-    await this.#catchUp([handle, ...open], lost, isUrgent);
+    await this.#catchUp([handle, ...all.flatMap((group) => group.handle ?? [])], lost, isUrgent);
     const { members } = handle.shell!;
     // The holder of a restored device probably also has the backup that it was restored from, so that backup's spare
     // key is removed, too.
@@ -306,7 +306,12 @@ export class Revocation {
    */
   async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
     const unheard = await Promise.all(
-      groups.map(async (group) => (await group.departures()).unheard([lost], isUrgent)),
+      groups.map(async (group) => {
+        // The lost device may be in a group without this device having heard of it yet.
+        const isIn = (): boolean => group.shell!.members.isIn(lost);
+        const people = await (await group.departures()).unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
+        return isIn() ? people : [];
+      }),
     );
     const silent = groups.flatMap((group, i) => (unheard[i]!.length === 0 ? [] : { group, people: unheard[i]! }));
     if (isUrgent) for (const { group, people } of silent) (await group.departures()).warnUnheard(lost, people);
@@ -323,7 +328,7 @@ export class Revocation {
 /** Catches up with the online members of each open group, who may know that a backup was restored. */
 function catchUpWithOnline(groups: readonly Pick<OpenedGroup, 'handle'>[]): Promise<unknown> {
   const open = groups.flatMap(({ handle }) => handle ?? []);
-  return Promise.all(open.map(async (group) => (await group.departures()).unheard([], true)));
+  return Promise.all(open.map(async (group) => (await group.departures()).unheard(() => [], true)));
 }
 
 function stillThere(group: string, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {

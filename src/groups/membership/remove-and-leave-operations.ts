@@ -13,6 +13,8 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent, Keeper, Person } from '../group-types.ts';
 import type { HandlePort } from '../api/group-handle-interfaces.ts';
 import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import type { PastMembership } from './membership-log.ts';
 import { refusalOf } from '../api/refusal-errors.ts';
 import { RoleChangeSigner } from '../roles/role-change-signer.ts';
@@ -21,6 +23,12 @@ import { RoleChangeSigner } from '../roles/role-change-signer.ts';
 export interface DeparturesHost {
   readonly name: string;
   readonly shell: GroupShell | undefined;
+  readonly protocol: GroupProtocol;
+  /** When the group was opened or last upgraded on this device. */
+  readonly openedMs: number;
+  /** Whether the group is closed, or is being closed or left. */
+  readonly isEnding: boolean;
+  readonly updates$: Observable<GroupUpdate>;
   readonly people: readonly Person[];
   readonly keepers: readonly Keeper[];
   readonly keepers$: Observable<unknown>;
@@ -46,10 +54,30 @@ export class RemoveAndLeaveOperations {
   #online: ReadonlySet<PeerId> = new Set();
   /** The wait for links to the user's other devices. It happens once, since some of them may be off for good. */
   #linking: Promise<unknown> | undefined;
+  /** The latest shell that has reported an upgrade. The membership log of group protocol v1 does not record one. */
+  #superseded: GroupShell | undefined;
 
   constructor(group: DeparturesHost, port: HandlePort) {
     [this.#group, this.#port] = [group, port];
     group.online$.subscribe((online) => (this.#online = online));
+    group.updates$.subscribe(({ type }) => type === 'moved' && (this.#superseded = group.shell));
+  }
+
+  /** Whether the members have upgraded the group, and this device has yet to follow. */
+  get isUpgradeDue(): boolean {
+    const shell = this.#group.shell!;
+    return shell.members.isUpgraded ?? shell === this.#superseded;
+  }
+
+  /** The time that members still have to link to this device after the group was opened, in ms. */
+  get #openingMs(): number {
+    const sinceMs = this.#port.clock.now() - this.#group.openedMs;
+    return sinceMs < 0 ? 0 : Math.max(0, CATCH_UP_MS - sinceMs);
+  }
+
+  /** The given devices without this one and without the spare keys of backups: those that can be online. */
+  #peersAmong(devices: readonly PeerId[]): readonly PeerId[] {
+    return devices.filter((one) => one !== this.#port.our && !this.#group.shell!.members.isSpare(one));
   }
 
   /** All devices and spare keys (of backups) of the person who has these devices. */
@@ -67,7 +95,7 @@ export class RemoveAndLeaveOperations {
     const group = this.#group;
     const devicesNow = (): readonly PeerId[] => (isPerson ? this.devicesWith(shown) : shown);
     await group.command((core) => core.membership.expectRemovable(devicesNow()));
-    const unheard = await this.unheard(shown, isUrgent);
+    const unheard = await this.unheard(() => this.#peersAmong(devicesNow()), isUrgent);
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
     if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
     let devices = shown;
@@ -76,16 +104,37 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Catches up with the members who are online, before a removal.
-   * @param isUrgent if true, it does not wait for offline members to come online
+   * Catches up with the members who are online, before a statement that undoes whatever its author has not seen. If
+   * they have upgraded the group, this device follows and catches up again, since the previous topic gets nothing new.
+   * @param devices returns the devices that the statement affects. Catching up may reveal more of them
+   * @param isUrgent if true, it waits for offline members only while the group has just been opened
    * @returns the names of the people who may hold messages or statements of these devices that this device lacks
    */
-  async unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
+  async unheard(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
     const group = this.#group;
-    const others = (): readonly Person[] =>
-      group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
+    const { shell, protocol } = group;
+    const unheard = await this.#catchUp(devices, isUrgent);
+    // An upgrade waits for a running `leave`, which therefore must not wait for the upgrade. If an upgrade fails, this
+    // device stays behind all members, and the result says so.
+    if (group.shell === shell && this.isUpgradeDue && !group.isEnding)
+      await this.#port.moves(protocol.successor).catch(() => undefined);
+    if (group.shell !== shell) return this.unheard(devices, isUrgent);
+    return this.isUpgradeDue ? this.#othersThan(devices()).map(({ name }) => name) : unheard;
+  }
+
+  /** The people who are neither the user nor have one of these devices. */
+  #othersThan(devices: readonly PeerId[]): readonly Person[] {
+    return this.#group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
+  }
+
+  /** Runs {@link unheard} in the group's current topic. */
+  async #catchUp(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
+    const group = this.#group;
+    const others = (): readonly Person[] => this.#othersThan(devices());
     const absent = (): readonly string[] =>
-      devices.every((one) => this.#online.has(one)) ? [] : others().flatMap(({ online, name }) => (online ? [] : name));
+      this.#areOnline(devices()) ? [] : others().flatMap(({ online, name }) => (online ? [] : name));
+    const isOpening = this.#openingMs > 0;
+    if (isOpening) await this.#awaitLinks();
     // Also wait to be in sync with a keeper, which may have messages that this device lacks. That does not replace
     // waiting for absent members, who may have more than the keeper.
     const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
@@ -93,9 +142,27 @@ export class RemoveAndLeaveOperations {
     if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
     if (!this.#online.has(this.#port.our)) return absent();
     await group.caughtUp(CATCH_UP_MS);
-    const isInStep = others().length === 0 || (await this.#isInStep());
-    await this.#poll(devices);
+    const isInStep = (others().length === 0 && !isOpening) || (await this.#isInStep());
+    // The first neighbour to answer may be as far behind as this device, so a group that has just opened asks them all.
+    await this.#poll(isOpening ? [...devices(), ...group.shell!.topic.neighbours] : devices());
     return isInStep ? absent() : others().map(({ name }) => name);
+  }
+
+  #areOnline(devices: readonly PeerId[]): boolean {
+    return devices.every((one) => this.#online.has(one));
+  }
+
+  /**
+   * Waits until all other devices of the group are online, or have had their time since it was opened. Until then, a
+   * device that is running looks like one that is off. Keepers are read meanwhile.
+   */
+  async #awaitLinks(): Promise<void> {
+    const group = this.#group;
+    const isLinked = (): boolean => {
+      const peers = this.#peersAmong(group.people.flatMap(({ devices }) => devices));
+      return peers.length === 0 || this.#areOnline([this.#port.our, ...peers]);
+    };
+    if (!isLinked()) await firstValueFrom(merge(group.online$.pipe(filter(isLinked)), group.after(this.#openingMs)));
   }
 
   /**
@@ -105,12 +172,12 @@ export class RemoveAndLeaveOperations {
    */
   async catchUpOnRoles(isUrgent: boolean): Promise<void> {
     const [group, { our }] = [this.#group, this.#port];
-    const siblings = this.devicesWith([our]).filter((one) => one !== our && !group.shell!.members.isSpare(one));
-    if (siblings.length === 0) return void (await this.unheard([], true));
-    const linked$ = group.online$.pipe(filter((online) => [our, ...siblings].every((one) => online.has(one))));
-    await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
-    const unheard = await this.unheard(siblings, isUrgent);
-    if (unheard.length === 0 || isUrgent) return;
+    const siblings = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our]));
+    const hasSiblings = siblings().length > 0;
+    const linked$ = group.online$.pipe(filter(() => this.#areOnline([our, ...siblings()])));
+    if (hasSiblings) await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
+    const unheard = await this.unheard(siblings, isUrgent || !hasSiblings);
+    if (unheard.length === 0 || isUrgent || siblings().length === 0) return;
     throw unheardError(group.name, unheard, 'Changes of roles by your other devices', 'could be undone');
   }
 
@@ -156,9 +223,15 @@ export class RemoveAndLeaveOperations {
    * Signs this device's goodbye.
    * @param successor the next owner. The succession is signed in the same event, so that members get it and the goodbye
    *   together
+   * @param onUpgradeDue called if catching up has revealed an upgrade. It may throw, and then nothing is signed
    * @returns whether a member has received the goodbye, or none needs it
    */
-  async signGoodbye(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<boolean> {
+  async signGoodbye(
+    isEverywhere: boolean,
+    isUrgent: boolean,
+    successor: PeerId | undefined,
+    onUpgradeDue: () => void,
+  ): Promise<boolean> {
     const group = this.#group;
     const { our } = this.#port;
     const isIn = (): boolean => group.people.some(({ me }) => me);
@@ -177,8 +250,11 @@ export class RemoveAndLeaveOperations {
     // other devices.
     if (isIn() || successor) await group.command(expectAllowed);
     if (successor) await this.catchUpOnRoles(isUrgent);
-    const siblings = devicesNow().filter((device) => device !== our && !group.shell!.members.isSpare(device));
-    const unheard = removesOthers() ? await this.unheard(siblings, false) : [];
+    // Even the goodbye of a single device undoes admissions that it has not seen: by its links, and from its backups.
+    const mayBeBehind = removesOthers() || (isIn() && (this.#openingMs > 0 || this.#hasLinkKeys));
+    const behind = mayBeBehind ? await this.unheard(() => this.#peersAmong(devicesNow()), !removesOthers()) : [];
+    if (mayBeBehind && this.isUpgradeDue) onUpgradeDue();
+    const unheard = removesOthers() ? behind : [];
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
     // Catching up may have changed the devices and the roles.
     if (successor || removesOthers()) await group.command(expectAllowed);
@@ -188,6 +264,17 @@ export class RemoveAndLeaveOperations {
       if (successor) new RoleChangeSigner(core.roles!).setRole(successor, 'owner');
       if (core.membership.isIn) core.remove(devicesNow());
     });
+    return this.#deliverGoodbye();
+  }
+
+  /** Whether this device has made a link to the group that any member can honour. */
+  get #hasLinkKeys(): boolean {
+    return this.#port.invites.all.some(({ link, group }) => link !== undefined && group === this.#group.name);
+  }
+
+  /** @returns whether a member has received this device's goodbye, or none needs it */
+  async #deliverGoodbye(): Promise<boolean> {
+    const [group, { our }] = [this.#group, this.#port];
     const { members } = group.shell!;
     // Nobody can readmit this device to a group that never had another one.
     if (group.people.length === 0 && members.members.size === 1) return true;

@@ -10,7 +10,7 @@ import { RoleChangeSigner } from './role-change-signer.ts';
 /** The methods and fields of the app's `Group` object that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
   departures(): Promise<{
-    unheard(devices: readonly PeerId[], isUrgent: boolean): Promise<readonly string[]>;
+    unheard(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]>;
     catchUpOnRoles(isUrgent: boolean): Promise<void>;
   }>;
   command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
@@ -34,7 +34,7 @@ export class RoleCalls {
     await this.#prepare(options);
     await this.#command((roles) => roles.expectToSet(id, role));
     if (role === 'reader') await this.#catchUpOn(id, now);
-    else if (role === 'member') await this.#catchUp(this.#group.people.find((one) => one.id === id)?.devices);
+    else if (role === 'member') await this.#catchUp(id);
     await this.#command((roles) => roles.setRole(id, role));
   }
 
@@ -69,8 +69,12 @@ export class RoleCalls {
    * Catches up with online members before a change of roles: when somebody loses a right, only those of their invites
    * and removals stay that this device has seen.
    */
-  async #catchUp(devices: readonly PeerId[] = []): Promise<void> {
-    await (await this.#group.departures()).unheard(devices, true);
+  async #catchUp(id: PeerId): Promise<void> {
+    await (await this.#group.departures()).unheard(() => this.#devicesOf(id), true);
+  }
+
+  #devicesOf(id: PeerId): readonly PeerId[] {
+    return this.#group.people.find((one) => one.id === id)?.devices ?? [];
   }
 
   /**
@@ -81,7 +85,7 @@ export class RoleCalls {
     const group = this.#group;
     const person = group.people.find((one) => one.id === id);
     if (person === undefined || person.role === 'reader') return;
-    const unheard = await (await group.departures()).unheard(person.devices, isUrgent);
+    const unheard = await (await group.departures()).unheard(() => this.#devicesOf(id), isUrgent);
     if (unheard.length === 0) return;
     const names = unheard.join(', ');
     const reason = `making this person a reader voids the messages and invites that only these members have seen: ${names}`;

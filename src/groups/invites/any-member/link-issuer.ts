@@ -150,7 +150,7 @@ export class LinkIssuer {
    */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
-    await (await handle.departures()).unheard([], true);
+    await (await handle.departures()).unheard(() => [], true);
     await this.#end(handle, keys);
   }
 

@@ -1,0 +1,78 @@
+/** A call that undoes whatever its device has not seen first catches up, also right after the group has opened. */
+import { expect, test } from '@jest/globals';
+import { done, keeperOf, stopAll } from '../roles/ranked.ts';
+import { Timed } from '../support/timed.ts';
+import type { Device } from '../support/timed.ts';
+
+const ANY = { anyMember: true, people: 2 } as const;
+
+async function accept(world: Timed, name: string, link: string): Promise<Device> {
+  const device = await world.device(name);
+  device.trip = await world.until(device.node.accept(link, { as: 'trip' }));
+  return device;
+}
+
+test.each<[string, (ann: Device, link: string) => Promise<void>]>([
+  ['uninvite(link)', (ann, link) => ann.trip.uninvite(link)],
+  ['uninvite()', (ann) => ann.trip.uninvite()],
+  ['leave()', (ann) => ann.trip.leave()],
+])('%s right after a start keeps a newcomer whom a member admitted meanwhile', async (_, call) => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const link = await world.until(ann.trip.invite(ANY));
+  await ann.stop();
+  await (await accept(world, 'Cat', link)).say('hello');
+  await ann.start();
+  await done(world, call(ann, link));
+  expect(bob.people).toContain('Cat: 1');
+  expect(bob.texts).toEqual(['hello']);
+});
+
+test('uninvite() right after a restore ends a link that is newer than the backup', async () => {
+  const world = new Timed();
+  const [ann] = await world.group('Ann', 'Bob');
+  const backup = await ann.node.me.backup();
+  const link = await world.until(ann.trip.invite(ANY));
+  await ann.stop();
+  const restored = await world.device('Ann', { backup });
+  await done(world, restored.trip.uninvite());
+  await expect(accept(world, 'Cat', link)).rejects.toThrow('taken back');
+});
+
+test.each<[string, (phone: Device, laptop: Device) => Promise<unknown>]>([
+  ['leave({ everywhere: true })', (phone) => phone.trip.leave({ everywhere: true, now: false })],
+  ['remove', (phone, laptop) => phone.trip.remove(laptop.id)],
+  ['me.remove', (phone, laptop) => phone.node.me.remove(laptop.id, { now: true })],
+])('%s on a device that missed an upgrade keeps the messages since then', async (_, call) => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const phone = await bob.link();
+  await phone.stop();
+  await done(world, ann.trip.upgrade());
+  await bob.say('after the upgrade');
+  await bob.stop();
+  await phone.start();
+  await done(world, call(phone, bob));
+  expect(ann.trip.people.flatMap(({ devices }) => devices)).not.toContain(bob.id);
+  expect(ann.texts).toEqual(['after the upgrade']);
+});
+
+test.each(['a member', 'a keeper'])('remove right after a start keeps the messages that %s has', async (source) => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  if (source === 'a keeper') await keeperOf(world, ann, bob, cat);
+  await ann.stop();
+  await cat.say('last words');
+  await stopAll(cat, ...(source === 'a keeper' ? [bob] : []));
+  await ann.start();
+  await done(world, ann.trip.remove(cat.id));
+  expect([ann.people, ann.texts]).toEqual([['Ann: 1', 'Bob: 1'], ['last words']]);
+});
+
+test('a group of one does not wait for members', async () => {
+  const world = new Timed();
+  const [ann] = await world.group('Ann');
+  await ann.trip.invite(ANY);
+  await ann.trip.uninvite();
+  await expect(ann.trip.leave()).resolves.toBeUndefined();
+});
