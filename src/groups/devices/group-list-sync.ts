@@ -286,7 +286,8 @@ export class GroupListSync {
   /** Readmits the user's removed devices after a member has invited the user anew. Nothing else brings them back. */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
-    if (saved === undefined) return;
+    // A device that the user has removed is on its own, so its invite is not one for the remaining devices.
+    if (saved === undefined || !this.#devices.inside.includes(this.#port.our)) return;
     const id = idOfGroup(saved);
     // Clear the record that this device left the group. If that fails, the user's other devices go on hiding the group
     // until the next reconciliation tries again.
@@ -370,9 +371,14 @@ export class GroupListSync {
     return [...members.members.keys()].every((one) => this.#devices.members.members.has(one) || members.isSpare(one));
   }
 
-  /** Whether nobody else was ever in a group, or invited to it. */
+  /**
+   * Whether nobody else was ever in a group, or invited to it. Removing an inviter can void both its admissions and its
+   * `INVITED` flag, so admissions that do not count are checked, too.
+   */
   #isPrivate(shell: GroupShell): boolean {
-    return this.#isOnlyOurs(shell) && !shell.map.has(INVITED);
+    const ours = [...this.#devices.members.members.keys(), ...this.#out];
+    const hadOthers = shell.members.uncounted.some((device) => !ours.includes(device));
+    return this.#isOnlyOurs(shell) && !hadOthers && !shell.map.has(INVITED);
   }
 
   async #open(id: string, name: string): Promise<DeviceGroup> {
