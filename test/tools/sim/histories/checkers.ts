@@ -8,7 +8,7 @@ import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
 import type { Act, Bar, Violation } from './model.ts';
 import { ROLE_CHECKERS } from './role-checkers.ts';
-import { about, at, differences, labelsOf, membersByGroup, messagesIn, showsAll, untoldIn } from './views.ts';
+import { about, at, differences, labelsOf, mayStall, membersByGroup, messagesIn, showsAll, untoldIn } from './views.ts';
 import type { World } from './world.ts';
 
 /** Yields what is wrong. */
@@ -21,6 +21,8 @@ export interface Checker {
 }
 
 const WEEK_MS = 7 * 24 * 3_600_000;
+/** The least time for which a node retains a message id: 14 days by its clock, which may jump ahead by 22 hours. */
+const SEEN_MS = 2 * WEEK_MS - 22 * 3_600_000;
 
 export const CHECKERS = {
   'only-members-read': {
@@ -156,7 +158,11 @@ export const CHECKERS = {
     promise: 'All members end up with the same messages, in the same order',
     *settled(world) {
       const textsAt = ({ group }: Open): string => group.history.map(({ data }) => data.text).join(' ');
-      for (const members of membersByGroup(world)) yield* differences(members.filter(showsAll), textsAt);
+      for (const members of membersByGroup(world))
+        yield* differences(
+          members.filter((one) => showsAll(one) && !mayStall(world, one)),
+          textsAt,
+        );
     },
   },
   'nothing-lost': {
@@ -253,18 +259,19 @@ export const CHECKERS = {
       const itemsAt = ({ shared }: Open): string => String([...shared!.set.items].sort());
       for (const members of membersByGroup(world))
         yield* differences(
-          members.filter(({ shared }) => shared !== undefined),
+          members.filter((one) => one.shared !== undefined && !mayStall(world, one)),
           itemsAt,
         );
     },
   },
   'gossip-audience': {
-    promise: 'A message of an app reaches only those whom `hops`, `hear` and `tell` allow, and each once in 14 days',
+    promise:
+      'A message of an app reaches only those whom `hops`, `hear` and `tell` allow, and each once in 14 days, less the 22 hours by which a clock may jump',
     *always({ model: { gossip }, running, nowMs }) {
       for (const device of running)
         for (const [i, text] of tipsAt(device).entries()) {
           const tip = gossip.tips.get(text)!;
-          if (tipsAt(device).indexOf(text) < i && nowMs - tip.atMs < WEEK_MS) yield `${device.label} got ${text} twice`;
+          if (tipsAt(device).indexOf(text) < i && nowMs - tip.atMs < SEEN_MS) yield `${device.label} got ${text} twice`;
           if (tip.isRefused) yield `${device.label} got ${text}, though it was refused`;
           if (!gossip.audienceOf(tip).has(device)) yield `${device.label} got ${text} of ${tip.by.label}`;
         }

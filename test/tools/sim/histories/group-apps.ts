@@ -8,6 +8,7 @@ import type { AppKind, Tips } from './apps.ts';
 import type { Checker } from './checkers.ts';
 import type { Open } from './device.ts';
 import type { Said } from './model.ts';
+import { mayStall } from './views.ts';
 import type { World } from './world.ts';
 
 export interface GroupApp {
@@ -102,7 +103,7 @@ export function appsConverge(membersOf: (world: World) => Iterable<readonly Open
       const { model, devices } = world;
       for (const members of groupApps.has(world) ? membersOf(world) : []) {
         const { groupModel } = members[0]!;
-        const [first, ...others] = members.filter(({ running }) => running?.app.isComplete);
+        const [first, ...others] = members.filter((one) => one.running?.app.isComplete && !mayStall(world, one));
         for (const other of others)
           if (String(other.running!.list()) !== String(first!.running!.list()))
             yield `${at(first!)} has [${String(first!.running!.list())}], ${at(other)} has [${String(other.running!.list())}]`;

@@ -390,7 +390,7 @@ export class Model {
   stands(act: Act, outlivesAuthor: boolean = false): boolean {
     const { by, groupModel, step, epoch, outcome, isByOfficer } = act;
     if (outcome !== 'done' || this.#undone.get(by)?.some(([from, to]) => from < step && step < to)) return false;
-    const line = [...this.#lineOf(by, groupModel)].filter(({ person }) => isByOfficer !== true || person === by.person);
+    const line = [...this.lineOf(by, groupModel)].filter(({ person }) => isByOfficer !== true || person === by.person);
     const isNewcomer = groupModel.admissions.some((one) => one.epoch === epoch && line.includes(one.by));
     if (groupModel.contestedEpochs.has(epoch) || this.roles.mayOverrule(act, isNewcomer)) return false;
     const cuts = this.#cuts.filter((cut) => !outlivesAuthor || cut.by === undefined || cut.step < step);
@@ -408,7 +408,7 @@ export class Model {
 
   /** Whether somebody else may have put this device out of any group, without its knowing. */
   mayBeOut(device: Device): boolean {
-    const line = [...this.groupModels.values()].flatMap((groupModel) => [...this.#lineOf(device, groupModel)]);
+    const line = [...this.groupModels.values()].flatMap((groupModel) => [...this.lineOf(device, groupModel)]);
     return this.#cuts.some((cut) => cut.epoch === this.epoch && cut.by !== device && [device, ...line].some(cut.hits));
   }
 
@@ -416,7 +416,7 @@ export class Model {
   isBehind({ by, groupModel, epoch }: Pick<Act, 'by' | 'groupModel' | 'epoch'>): boolean {
     const losses = this.#cuts.filter((cut) => cut.epoch === epoch && cut.by === undefined);
     return (
-      losses.length > 0 && [...this.#lineOf(by, groupModel)].some((device) => losses.some(({ hits }) => hits(device)))
+      losses.length > 0 && [...this.lineOf(by, groupModel)].some((device) => losses.some(({ hits }) => hits(device)))
     );
   }
 
@@ -478,7 +478,7 @@ export class Model {
   }
 
   /** The devices on whose word this one is in a group, and itself. */
-  #lineOf(device: Device, groupModel: GroupModel): ReadonlySet<Device> {
+  lineOf(device: Device, groupModel: GroupModel): ReadonlySet<Device> {
     const line = new Set([device]);
     for (const one of line) {
       if (one.parent !== undefined) line.add(one.parent);

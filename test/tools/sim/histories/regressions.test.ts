@@ -50,6 +50,30 @@ test('a device returns to a group that it merged away while its sibling invited 
     ['settle', { n: 100000 }],
   ]));
 
+test('a private group does not merge into one whose other member was let in by a removed device', () =>
+  expectToHold(102532, [
+    ['runInGroups', { as: 'object' }],
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['callInGroup', { by: 'Ann', group: 'trip', n: 50001 }, 300],
+    ['close', { by: 'Ann', group: 'trip', opensAgain: false }],
+    ['lose', { by: 'Bob', device: 'Bob2', now: false }],
+    ['close', { by: 'Ann2', group: 'trip', opensAgain: true }],
+    ['callInGroup', { by: 'Ann2', group: 'trip', n: 50002 }],
+    ['join', { by: 'Ann2', group: 'trip', who: 'Bob', as: 'trip' }, 300],
+    ['lose', { by: 'Ann', device: 'Ann2', now: false }],
+    ['link', { by: 'Ann2', device: 'Ann' }],
+    ['leave', { by: 'Ann', group: 'trip' }],
+    ['settle', {}],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['callInGroup', { by: 'Ann', group: 'trip', n: 50004 }],
+    ['lose', { by: 'Ann2', device: 'Ann', now: true }],
+    ['link', { by: 'Ann2', device: 'Ann' }],
+  ]));
+
 test('a device that rejoins a group under the name of a private one stays in it', () =>
   expectToHold(2208, [
     ['add', { device: 'Ann' }],
@@ -185,6 +209,22 @@ test('a device catches up although a failed write made it lose a neighbour’s h
     ['handOver', { by: 'Ann', group: 'trip', whom: 'Bob' }, 40],
     ['setRole', { by: 'Ann', group: 'trip', whom: 'Bob', role: 'reader' }],
     ['settle', { n: 100000 }],
+  ]));
+
+test('a lost device that accepts an invite does not let in the device that removed it', () =>
+  expectToHold(103008, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['lose', { by: 'Bob', device: 'Bob2', now: false }],
+    ['leave', { by: 'Bob', group: 'trip' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['lose', { by: 'Bob2', device: 'Bob', now: true }],
+    ['settle', {}],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob', as: 'trip' }],
+    ['settle', {}],
   ]));
 
 test('a device that was removed and linked again can rotate the key', () =>
@@ -588,6 +628,37 @@ test('a key rotation beside the followers of another owner breaks no invariant',
     ['link', { by: 'Bob', device: 'Bob2' }],
     ['remove', { by: 'Bob2', group: 'trip', whom: 'Cat', now: true }],
     ['join', { by: 'Bob2', group: 'trip', who: 'Cat' }],
+    ['settle', { n: 100000 }],
+  ]));
+
+test('messages may stall for a member whom the followers of another owner have removed', () =>
+  expectToHold(102190, [
+    ['runInGroups', { as: 'object' }],
+    ['add', { device: 'Ann', latest: 3 }],
+    ['add', { device: 'Bob', keep: 3 }],
+    ['add', { device: 'Cat' }],
+    ['add', { device: 'Dan' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Dan' }, 300],
+    ['absence', { visitors: ['Dan'], everyDays: 14, times: 1 }],
+    ['start', { device: 'Dan' }],
+    ['upgrade', { by: 'Dan', group: 'trip' }],
+    ['copyDirectory', { device: 'Bob' }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Cat', now: true }],
+    ['start', { device: 'Cat' }, 3000],
+    ['takeOver', { by: 'Bob', group: 'trip' }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Ann', now: true }],
+    ['start', { device: 'Ann2' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2', as: 'trip', anyMember: true }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Ann', now: false }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Ann2', now: true }],
+    ['join', { by: 'Dan', group: 'trip', who: 'Cat', as: 'trip', anyMember: true }],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Cat', now: true }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2', anyMember: true }],
+    ['callInGroup', { by: 'Ann2', group: 'trip', n: 50012 }],
     ['settle', { n: 100000 }],
   ]));
 

@@ -39,6 +39,18 @@ export function membersByGroup({ opens, devices, model }: World): Iterable<reado
   return all;
 }
 
+/**
+ * Whether messages may stall for a member, since followers of another owner have removed it, or somebody who let it
+ * in. Their keys exclude it, and its own side does not rotate against them.
+ */
+export function mayStall({ opens, model }: World, { device, groupModel, reign }: Open): boolean {
+  if (!model.roles.isContested(groupModel)) return false;
+  const removed = [...model.lineOf(device, groupModel)].filter((one) => model.wasCut(one, groupModel));
+  return opens
+    .filter((other) => other.groupModel === groupModel && other.isMember && other.reign !== reign)
+    .some(({ listed }) => !listed.includes(device) && removed.some((one) => !listed.includes(one)));
+}
+
 /** Devices that are out and can reach no member, since those whom they know are destroyed. */
 export function untoldIn(world: World): readonly Open[] {
   const { model, devices } = world;
