@@ -230,7 +230,10 @@ export type WrapperEffect =
    * notified only if its watch is now accepted.
    */
   | { readonly type: 'reconsider'; readonly paths: readonly Path[]; readonly peer?: PeerId }
-  /** Merges an entry into the seen-set. `hops` only ever rises, and `relayed` is never cleared. */
+  /**
+   * Records a rumor in the node's seen-set, or updates its entry there. An update never lowers the entry's hop count
+   * (`hops`), and never clears its flag that this node has published or forwarded the rumor (`relayed`).
+   */
   | {
       readonly type: 'remember';
       readonly id: RumorId;
@@ -241,7 +244,10 @@ export type WrapperEffect =
   | PublishEffect
   /** Sends a rumor only to the subscriber whose watch is being answered. */
   | { readonly type: 'answer'; readonly id: RumorId; readonly body: Uint8Array; readonly hops: number }
-  /** Queues an event for this agent itself: `onAgent(wire, sign)`, with `src` as its source. */
+  /**
+   * Queues a call of this agent's own `onAgent` handler with the given `wire` and `sign`, as if the peer `src` had sent
+   * it.
+   */
   | { readonly type: 'deliver'; readonly wire: Wire; readonly sign: Sign; readonly src: PeerId; readonly bytes: number }
   /**
    * Sets the forwarding policy.
@@ -380,7 +386,9 @@ export interface AgentEvent {
   readonly name: string;
   readonly peer?: PeerId;
   readonly reason?: string;
-  /** The number of items, for events that count something. */
+  /**
+   * A number, for the kinds of event that report one. For example, a `missed` event says how many rumors were missed.
+   */
   readonly count?: number;
   readonly error?: Error;
   readonly detail?: unknown;
@@ -478,7 +486,10 @@ export interface Agent {
   readonly open?: { readonly pokes?: readonly Mark[]; readonly paths?: readonly Path[] };
 }
 
-/** The view that an app's handle has of the plain object from which `withGossip` made the app's agent. */
+/**
+ * `withGossip` can make an agent from a plain object, and then gossips the calls of that object's shared methods. This
+ * interface describes those methods to the rest of the node.
+ */
 export interface WrappedObject {
   /**
    * The names of the shared methods, whose calls are gossiped to other nodes. A poke with such a name as its mark calls

@@ -25,7 +25,8 @@ const SHORT_MS = 5_000;
 export const systemClock: Clock = {
   now: () => Date.now(),
   after(delayMs, run) {
-    // Two deadlines: the wall clock may be set back, and the monotonic clock stops during sleep, as timers do.
+    // Keep a deadline on both clocks, and fire at the earlier one. Neither clock is enough alone: the wall clock may be
+    // set back, and the monotonic clock stops while the computer sleeps, as timers do.
     const [dueMs, dueAwakeMs] = [Date.now() + delayMs, performance.now() + delayMs];
     const begin = (): ReturnType<typeof setTimeout> => {
       const leftMs = Math.min(dueMs - Date.now(), dueAwakeMs - performance.now());

@@ -19,13 +19,14 @@ export interface Limits {
    */
   readonly maxPayloadBytes: number;
   /**
-   * Open links. At the limit, a new link is refused, or evicts an idle link of the address range with the most. Friends
-   * are always admitted.
+   * Open links. At the limit, a new link is refused, or evicts an idle link of the IP address range that has the most
+   * links. Friends are always admitted.
    * @defaultValue 256
    */
   readonly maxLinks: number;
   /**
-   * People in the friend graph, with four devices each on average. Strangers who add you fill at most three quarters.
+   * People in the friend graph, with four devices each on average. Strangers who have added you, and whom you have not
+   * added, take at most three quarters of this limit.
    * @defaultValue 10,000 (larger than the longest follow lists known from Scuttlebutt)
    */
   readonly maxPals: number;
@@ -127,7 +128,7 @@ const FIXED_LIMITS = {
   maxUnreadBytes: 8_388_608,
   /**
    * The longest that publishing on a topic of `node.join` waits for a first neighbour, if there is none (our choice:
-   * one dial that fails and one that succeeds).
+   * enough time for one dial to fail and another to succeed).
    */
   neighborTimeoutMs: 10_000,
   /** Timers of one agent. The same limit applies to its open Observables. */
@@ -139,8 +140,8 @@ const FIXED_LIMITS = {
   /** Dials per minute to one host whose address came from strangers. */
   maxDialsPerHost: 3,
   /**
-   * HyParView messages from one peer in ten seconds. The limit grows by this much with every hundred topics (our
-   * choice: a friend who joins all of them at once sends five for each).
+   * HyParView messages accepted from one peer in ten seconds. The limit grows by this much for every hundred topics
+   * that this node has open (our choice: a friend who joins all those topics at once sends five messages for each).
    */
   maxOverlayMessages: 500,
   /** Connection handshakes that may be in progress at once. */
@@ -159,8 +160,8 @@ const FIXED_LIMITS = {
    */
   heartbeatMs: 15_000,
   /**
-   * Delay before the first attempt at hole punching on a relayed link (our choice: most attempts take 1 s, and 5 s in
-   * all is soon enough).
+   * Delay before the first attempt at hole punching on a relayed link (our choice: most attempts take 1 s, and it is
+   * soon enough if the link is direct within 5 s).
    */
   directAfterMs: 1_000,
   /** Relay reservations that this node grants to friends. */

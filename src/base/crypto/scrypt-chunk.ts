@@ -1,6 +1,7 @@
 /**
- * The code-splitting entry for scrypt. The browser build (`scripts/on-demand.js`) makes each such entry in `src` import
- * the node's main chunk, so that the bundler leaves shared code, here noble's hash functions, in that chunk instead of
- * splitting it off. A direct `import()` of the noble package would bypass that build step, hence this re-export.
+ * The code-splitting entry for scrypt, which shares noble's hash functions with the node's main chunk. A bundler would
+ * move such shared code into an extra chunk. The browser build (`scripts/on-demand.js`) prevents that, but only for
+ * entries in `src`. That is why scrypt is loaded through this file, and not by a direct `import()` of the noble
+ * package.
  */
 export { scryptAsync } from '@noble/hashes/scrypt.js';

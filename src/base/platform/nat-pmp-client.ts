@@ -146,7 +146,8 @@ function exchange<T>(
       const answer = read(message);
       if (answer !== undefined) end(answer);
     });
-    // A connected socket accepts answers only from the router. A callback of `connect` would also be called on errors.
+    // Connect the UDP socket, so that it accepts answers only from the router. Wait for the `connect` event instead of
+    // passing a callback to `socket.connect`, because that callback would also run if connecting fails.
     socket.once('connect', () => send(0));
     socket.connect(port, host);
   });

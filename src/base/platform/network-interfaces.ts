@@ -38,9 +38,9 @@ export function ownAddresses(): readonly OwnAddress[] {
 export function localHosts(): readonly string[] {
   const outward = defaultRouteInterfaces();
   const all = ownAddresses();
-  // An address that is the first of its subnet probably belongs to a virtual interface, as for containers, so such
-  // addresses go last. Among them, the newest interface comes first (the system lists the oldest first), since it is
-  // the most likely to be physical after all, such as a cable that was just plugged in.
+  // If this computer has the first address of a subnet, such as 172.17.0.1, the interface is probably a virtual one for
+  // containers, so such addresses go last. Their order is reversed, because the system lists the oldest interface
+  // first, and the newest is the most likely to be physical after all, such as a cable that was just plugged in.
   const likeliest = [
     ...all.filter((own) => !hasFirstHostAddress(own)),
     ...all.filter(hasFirstHostAddress).toReversed(),

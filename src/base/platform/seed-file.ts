@@ -133,7 +133,10 @@ async function syncDirectory(dir: string): Promise<void> {
   await withFile(dir, 'r', ({ fd }) => sync(fd));
 }
 
-/** Runs `work` on an open file, and closes it. Yarn's file handles support neither `await using` nor `sync()`. */
+/**
+ * Opens a file, runs `work` on it, and closes it. It avoids `await using`, because the file handles that Node returns
+ * when Yarn runs it support neither that nor `sync()`.
+ */
 async function withFile<T>(path: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
   const file = await open(path, flags, 0o600);
   try {

@@ -16,8 +16,11 @@ interface Pool {
 }
 
 /**
- * The size classes, each with space for headers: 20 KiB for a message of 16 KiB; 64 KiB for an encrypted frame, of
- * which the largest rumor needs 17; 256 KiB for a block of a topic's rumor log; and 1 MiB for the largest rumor.
+ * The sizes of pooled buffers, each with space for headers:
+ * - 20 KiB for a message of 16 KiB.
+ * - 64 KiB for an encrypted frame. The largest rumor takes 17 such frames.
+ * - 256 KiB for a block of a topic's rumor log.
+ * - 1 MiB for the largest rumor.
  */
 const POOLS: readonly Pool[] = [
   { bytes: 20 * 1024, most: 16, spare: [] },

@@ -1,6 +1,6 @@
 /**
- * Turns any payload into JSON or text, for the page, the command and the control socket. Never throws for data that a
- * peer can send, and takes linear time.
+ * Turns any message payload into JSON or text, for the web page, the `hearsay` command and the node's control socket.
+ * Never throws for data that a peer can send, and takes linear time.
  */
 import { Buffer } from '#platform';
 import { isBytes } from './is-bytes.ts';

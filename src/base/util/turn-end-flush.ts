@@ -8,13 +8,14 @@ import { nextTurn } from '#platform';
 /** Counts the calls of {@link takeTurn}. */
 let taken = 0;
 /**
- * Agent hosts schedule their work by calling {@link takeTurn}. This is the sequence number of the last such call whose
- * work runs in the current turn. One turn may run several, since each node in this process has its own host.
+ * Identifies the last piece of work of the current event-loop turn, after which links are flushed. Agent hosts schedule
+ * their work by calling {@link takeTurn}, and this is the sequence number of one such call. A turn may run the work of
+ * several calls, since each node in this process has its own host.
  */
 let last = 0;
 /** The callbacks that wait for the end of the current turn. `undefined` between turns. */
 let waiting: (() => void)[] | undefined;
-/** Whether the waiting callbacks are deferred by one more turn. */
+/** True if the callbacks that wait for the end of the current event-loop turn are to wait for one more turn. */
 let isPostponed = false;
 
 /**
