@@ -59,7 +59,10 @@ export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
  * choice). The limit ends the wait for a group that stops whenever it opens.
  */
 const MAX_REOPENINGS = 100;
-/** How long an inviter whose group was closed waits to catch up with a member before it admits, in ms (our choice). */
+/**
+ * If an invited newcomer arrives while the group is closed, the inviter opens the group and catches up with a member
+ * before admitting the newcomer. This is the longest wait for that, in ms (our choice).
+ */
 const CATCH_UP_MS = 2_000;
 
 /** The properties and methods of a group's handle that apps can reach through the public `Group` object. */
@@ -162,8 +165,8 @@ export class GroupManager {
   async start(folder?: string): Promise<void> {
     const admission = async () => (await this.#loadLinks()).admission;
     await this.directory.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
-    // A node in a browser starts even if it cannot load the code that delivers goodbyes to groups left while offline.
-    // The next `leave`, `accept` or start tries again.
+    // Resume delivering this device's goodbyes to the groups that it left while offline. A failure must not stop the
+    // node's start, as when a browser cannot load the code for this. The next `leave`, `accept` or start tries again.
     this.running.resumePendingLeaves().catch(() => undefined);
   }
 
@@ -266,13 +269,14 @@ export class GroupManager {
 
   async #admit(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<GroupWelcome> {
     const handle = await this.running.openForFriends(name);
-    // A closed group receives no statements, so if it has only just been opened, this device may have been removed, or
-    // lost the right to invite.
+    // If the group has only just been opened, catch up before admitting the newcomer. A closed group receives no
+    // membership statements, so this device may have been removed, or lost the right to invite, without knowing it.
     const openMs = Math.abs(this.#port.clock.now() - handle.openedMs);
     if (openMs < CATCH_UP_MS) await handle.caughtUp(CATCH_UP_MS - openMs);
     const { isOwn = false, by, again = [] } = invite;
     await handle.command((core) => {
-      // A device that was removed after the invite was made counts as an earlier user, whose removal ends the invite.
+      // An invite admits nobody once a device that joined by it has been removed. Treat the requesting device as such
+      // an earlier user also if it was removed after the invite was made, so that it cannot return by this invite.
       const isEarlierUser = again.includes(device) || isExpelledSince(invite, core.members, device);
       core.letIn(device, isOwn, called, isEarlierUser ? by : by.filter((one) => one !== device));
     });

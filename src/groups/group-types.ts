@@ -132,14 +132,14 @@ export interface GroupEvent {
   /**
    * The kind of problem:
    * - `invalid`: a message does not fit the schema, so it is not shown. Or your status in a document is no JSON.
-   * - `two-faced`: a person signed two different messages with one number, or two handovers. Members may have different
-   *   ones.
+   * - `two-faced`: a person signed two different messages with the same sequence number, or two conflicting handovers
+   *   of the ownership. Members may disagree on which one they have.
    * - `proposal`: a `person` is proposed as the owner. See {@link Group.proposals}.
    * - `removed`: somebody removed this device.
    * - `unheard`: this device is removing a `person`, or making one a reader, while members are offline who may have
-   *   seen more of that person than it has.
-   * - `revoked`: a removal deleted messages or the admission of a `person`, which its author had not seen. So does
-   *   making the person a reader.
+   *   seen messages or invites of that person that this device has not.
+   * - `revoked`: messages or the admission of a `person` stopped counting because of a removal, whose author had not
+   *   seen them. Making the person a reader has the same effect.
    * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed devices
    *   get nothing new, and the node of a member who has the right removes them again. If the author had lost the role
    *   for it, the person is back until somebody removes them again.
@@ -275,8 +275,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
   /**
    * Makes an invite link for a friend. It works once, for 7 days, and by default only while this node is running. The
    * first person to use it gets in, and can read the history.
-   * @param options.people how many people can use it, 1 to 32: a link for the whole family. Each person counts as one
-   *   use, also by opening it twice
+   * @param options.people how many people can use it, 1 to 32: a link for the whole family. A person who opens it
+   *   twice still counts as one use
    * @param options.device adds a device of your own, under your name
    * @param options.befriend By default, everybody who uses the link also becomes your friend, whom your apps under
    *   `withGossip` hear and tell. With `false` they only join the group

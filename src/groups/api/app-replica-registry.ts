@@ -8,7 +8,7 @@ const REPLICA: readonly (keyof Replica)[] = ['summary', 'lacks', 'missing', 'mer
 
 export class AppReplicaRegistry {
   readonly all: Map<string, Replica> = new Map<string, Replica>();
-  /** The replicas that wait for the next batch. */
+  /** The replicas that the app has just shared, and that have yet to be registered with the group's core. */
   readonly #next = new Map<string, Replica>();
   readonly #command: (run: (core: GroupCore) => void) => Promise<void>;
   #shared: Promise<void> | undefined;
@@ -22,7 +22,8 @@ export class AppReplicaRegistry {
     expectMethods('replica', replica, `an object with the methods ${REPLICA.join(', ')}`, ...REPLICA);
     this.all.set(name, replica);
     this.#next.set(name, replica);
-    // The calls of one microtask share a command: an app may open a thousand documents when it starts.
+    // Wait for a microtask, and then register all newly shared replicas with the core in one command, since an app may
+    // open a thousand Yjs documents when it starts.
     this.#shared ??= Promise.resolve().then(() => this.#shareAll());
     this.#shared.catch(() => undefined);
     const stop = (): void => {

@@ -116,8 +116,9 @@ export class Closing {
     await group.files.remove();
     await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
     // Also wipe the data that the group has saved under earlier protocol versions, each of which has its own topic. If
-    // no member has received the goodbye yet, wipe only the app's values there: members who have missed the upgrade can
-    // learn of it, and so of the goodbye, only in an earlier version's topic.
+    // no member has received this device's goodbye yet, wipe only the app's values, so that those topics keep running.
+    // A member who has missed the protocol upgrade is reachable only there, and has to learn of the upgrade before it
+    // can receive the goodbye.
     await group.shell!.commandEarlier((core) => core.wipe(isHeard ? '' : APP_VALUES));
     await this.#stop();
     await this.#port.left(group.name, isHeard);

@@ -238,7 +238,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.close();
   }
 
-  // The members below give access to the group's core, through its I/O adapter.
+  // The properties and methods below give access to the group's core, through its I/O adapter.
 
   /**
    * The group's current I/O adapter, whose updates the handle subscribes to. An upgrade or a merge of groups replaces
@@ -377,7 +377,10 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return Promise.all([...this.companions.values()].map((companion) => companion.finish()));
   }
 
-  /** Tells the members that this device goes offline, and ends all streams. The shell runs on. */
+  /**
+   * Tells the members that this device goes offline, and completes all of the handle's streams. It does not stop the
+   * group's I/O adapter.
+   */
   async end(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -30,16 +30,16 @@ interface Services {
   warn(event: GroupEvent): void;
 }
 
-/** A group, for the documents and cursors of `hearsay/yjs`. */
+/** The view of a group that `hearsay/yjs` uses to share Yjs documents and cursors. */
 export interface DocumentGroup
   extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral'> {
   /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */
   readonly ephemeral$: Observable<EphemeralMessage>;
-  /** The open documents, by name. The group waits for them before it closes. */
+  /** The open Yjs documents, by name. Before the group closes, it waits until each has saved its changes. */
   readonly companions: Map<string, Companion>;
   /** Whether this device's user has the role `reader`. */
   readonly isReader: boolean;
-  /** The error for one of the group's reasons to refuse a call. */
+  /** Makes the error that the app gets when the group's core refuses a command for the given reason. */
   refusal(reason: string): Error;
   /**
    * Whether a device of release 8aa7245 is online. That release forgets ephemeral state, such as cursors, that is not

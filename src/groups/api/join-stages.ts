@@ -32,7 +32,10 @@ export interface JoinStagesHost {
 }
 
 export class JoinStages<T> {
-  /** Completes when the group closes. */
+  /**
+   * The handle's progress in entering the group: `switching` while its I/O adapter is replaced, `joining` until this
+   * device is a member, and otherwise `ready`. Completes when the group closes.
+   */
   readonly stage$: BehaviorSubject<Stage> = new BehaviorSubject<Stage>('ready');
   /**
    * True if a message that arrives now is new to the user: neither loaded from disk, nor part of the history that a
@@ -94,8 +97,8 @@ export class JoinStages<T> {
     await firstValueFrom(merge(upToDate$, group.after(withinMs)));
     // Joining has succeeded, even if the read marks cannot be saved.
     if (isRead()) await group.personal.setBaseline().catch(() => undefined);
-    // If this group has replaced a private one of the same name, send the user's messages from there first. The app's
-    // new writes are held back until the stage becomes `ready`, and so come after them.
+    // If this group has replaced a private one of the same name, send the user's messages from that group first. The
+    // app's new messages are held back until joining is complete, and so come after them.
     await this.sendPending();
     this.stage$.next('ready');
     this.isLive = true;

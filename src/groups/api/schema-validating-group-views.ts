@@ -14,10 +14,13 @@ import { compareOutputs } from '../../marks/compare-schema-outputs.ts';
 import type { Group } from '../group-types.ts';
 
 /**
- * Bounds the memory for schemas (our choice). A facade is a `Group` object whose `send` validates by a caller's schema,
- * and a fingerprint is a serialisation of a schema's structure. This number limits the schemas that share one facade,
- * and the cached fingerprints. It also limits the separate facades for schemas that contain functions and have equal
- * fingerprints: further such schemas are assumed to come from a render loop, and share a facade.
+ * Bounds the memory that an app can use up by opening a group with ever new schemas (our choice). Each schema gets a
+ * facade, a `Group` object whose `send` validates by it, and schemas of equal structure can share one. The bound
+ * applies to each of:
+ * - the schemas that share one facade;
+ * - the distinct schema structures that are cached;
+ * - the separate facades for schemas of equal structure that contain functions. Beyond it, such schemas are assumed to
+ *   come from a React render loop, and share a facade.
  */
 const MAX_SCHEMAS = 16;
 
@@ -98,7 +101,8 @@ function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
  */
 function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
   const seen = new Map<unknown, number>();
-  // Only zod 4 is known to expose a schema's whole behaviour as data. Any other schema may hide functions.
+  // Only zod 4, whose schemas have the property `_zod`, is known to expose a schema's whole behaviour as data. Assume
+  // that a schema of any other library contains functions.
   let hasCode = !('_zod' in schema);
   const shown = (key: string, given: unknown): unknown => {
     // Replace each part of the schema by the data that define it. zod 4 has them in `_zod.def`, for each schema and
@@ -107,8 +111,8 @@ function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCo
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()
         : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
-    // A default value may be computed anew at each access. So it counts as code, and is left out of the serialised
-    // structure by which schemas are compared.
+    // Note whether the schema contains functions. A field's default value counts as one, since it may be computed anew
+    // at each access. For the same reason it is left out of the serialised structure by which schemas are compared.
     hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
     if (key === 'defaultValue') return 0;
     if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);

@@ -93,7 +93,8 @@ export class UpdateDispatcher<T> {
         group.close().catch(() => undefined);
       },
     });
-    // Emitting `people$` is how apps learn of an upgrade, even if no role has changed.
+    // After a protocol upgrade, emit `people$` even if the people have not changed: that emission is how apps learn of
+    // the upgrade.
     if (hasMoved) people$.next([...people$.value]);
     await this.#tick(true);
     joining.isLive = true;
@@ -126,7 +127,7 @@ export class UpdateDispatcher<T> {
   #dispatch(update: GroupUpdate): void {
     const group = this.#group;
     const { clock, reported, view, heartbeats, joining, calls } = this.#port;
-    // A hidden tab throttles timers, so an incoming update runs the overdue tick.
+    // Browsers throttle the timers of a hidden tab. If the group's periodic tick is overdue, run it now.
     if (clock.now() > this.#nextTickMs + MAX_TIMER_DELAY_MS) void this.#tick();
     for (const part of updatesForFiles(update, this.shell)) group.files.onUpdate(part, joining.isLive);
     group.updates$.next(update);

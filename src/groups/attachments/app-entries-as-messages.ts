@@ -14,8 +14,9 @@ export function updatesForFiles(
   { apps, members }: Pick<GroupShell, 'apps' | 'members'>,
 ): readonly GroupUpdate[] {
   if (update.type === 'all') {
-    // Each author's app entries, except those in batches on disk that have not been decoded yet. Omitting these is
-    // safe: a batch stays undecoded only if none of its entries has an attachment.
+    // Collect the entries that apps have written to the group's log, except void ones. Blocks of entries that are still
+    // undecoded on disk are left out, too. That misses no file: a block stays undecoded only if none of its entries has
+    // an attachment.
     const lines = [...apps.log.lines.values()].map((line) =>
       line.filter((one) => !members.roles?.isVoid(one.author, one.number)),
     );

@@ -26,15 +26,15 @@ import { ERASED_FILES } from '../core/saved-group.ts';
 import { FileGarbageCollector } from './file-garbage-collector.ts';
 
 /**
- * The name under which the files register in `companions`, the resources that must finish before a group closes. No
- * document can have this name.
+ * Before a group closes, it waits for its open Yjs documents and for its files, which register by name in one map
+ * (`companions`). This is the name for the files. No document can have it.
  */
 const COMPANION = '\0files';
 /** The delay of the search for files that an earlier run failed to delete, in ms (our choice: after the start-up). */
 const LEFTOVERS_MS = 1_000;
 /**
- * The most files of this device's ephemeral messages that are remembered as sent, and so may still be copied from the
- * node's other groups when a member asks (our choice).
+ * A file is copied from another of the node's groups only if this device has sent it in this group. Ephemeral messages
+ * are not stored, so the files that they name are remembered separately, up to this many (our choice).
  */
 const MAX_EPHEMERAL_FILES = 64;
 
@@ -78,8 +78,10 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   #cancelLeftovers: (() => void) | undefined;
 
   /**
-   * Construct it before the group has messages: only those that arrive from now on count as new.
-   * @param listKeepers gets the keepers after each change, with the state of this user's files there
+   * Starts to manage a group's files. Construct it before the group has messages: only those that arrive afterwards
+   * count as new.
+   * @param listKeepers called with the group's keepers after each change. Each entry also says whether that keeper has
+   *   this user's files
    */
   constructor(
     group: Host,

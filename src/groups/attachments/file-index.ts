@@ -100,7 +100,10 @@ export class FileIndex {
     return entries.filter((entry) => this.#drop(entry)).length > 0;
   }
 
-  /** The uses of a file in messages that are neither void nor taken back, also in their earlier versions. */
+  /**
+   * The attachments of a file in messages that are neither void nor taken back. It includes those in earlier versions
+   * of edited messages.
+   */
   usesOf(file: string): readonly FileUse[] {
     this.#read();
     return this.#byFile
@@ -172,7 +175,8 @@ export class FileIndex {
     );
     if (changes === undefined && attachments.length === 0) return false;
     const id = idOf(entry.author, entry.number);
-    // An entry is added a second time when it stops being void, which changes the uses of its files.
+    // An entry that is indexed already is added again when it stops being void. Report that as a change, since its
+    // attachments count from now on.
     if (this.#indexed.has(id)) return true;
     const message = changes?.id ?? id;
     this.#indexed.set(id, message);

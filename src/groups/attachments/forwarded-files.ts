@@ -71,7 +71,8 @@ export class ForwardedFiles {
    * @returns whether the other group had the file
    */
   async #copyFrom(source: Pick<LazyGroupFiles, 'lend'>, file: string, mayLoad: boolean): Promise<boolean> {
-    // If the source group closes or stops downloading, the next request for the file starts anew.
+    // Reading the file fails if the other group closes, or stops downloading it. Ignore that: the copy is attempted
+    // again when the file is next requested.
     const blob = await source.lend(file, mayLoad).catch(() => undefined);
     if (blob === undefined) return false;
     await this.#port.files.take(blob, () => this.#port.isSentHere(file));

@@ -47,7 +47,10 @@ export interface FileCipher {
   open(part: number, bytes: Uint8Array): Uint8Array | undefined;
 }
 
-/** Derives a key for this file at this keeper alone, so no nonce encrypts two different parts. */
+/**
+ * Makes the cipher for one file at one keeper. The nonce is the index of the part of the file that is encrypted. That
+ * is safe, because each pair of file and keeper gets a key of its own.
+ */
 export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCipher {
   const own = primitives().sha256(encoder.encode(`hearsay/1 kept file\0${keeper}${file}${key}`));
   const nonceOf = (part: number): Uint8Array => {
@@ -108,8 +111,8 @@ type Verdict = 'kept' | 'lacking' | 'absent' | 'unsure';
 export class KeeperFiles {
   readonly #port: KeeperFilesPort;
   /**
-   * The group's keepers that are reachable now. Their flag `hasAll` covers only messages and documents, and not yet
-   * files.
+   * The group's keepers that are reachable now, as the group's core has reported them. Their flag `hasAll` says only
+   * that a keeper has all messages and documents. This class takes files into account before it passes the list on.
    */
   #keepers: readonly Keeper[] = [];
   /**
@@ -312,8 +315,8 @@ export class KeeperFiles {
       const put = { shelf: storeId, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
-      // Any other refusal, such as `closed` or `behind`, interrupts the upload. The retry first asks the keeper which
-      // parts of the file it has.
+      // If the keeper refuses this part of the file for any reason but lack of space or permission, treat the upload as
+      // interrupted. The retry first asks the keeper which parts it has.
       if (refused !== undefined) return undefined;
       after = hashOfItem(item);
     }

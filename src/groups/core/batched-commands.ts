@@ -16,7 +16,8 @@ export type CommandAnswer = (refused?: string, error?: Error) => void;
 
 export interface BatchedCommandsPort {
   /**
-   * Runs an event for `count` commands.
+   * Runs a batch of commands as one event of the group's core.
+   * @param count the number of commands in the batch
    * @returns `false` if the event failed before its commit. Then `answer` is not called
    */
   tryAll(run: Run, answer: CommandAnswer, count: number): boolean;

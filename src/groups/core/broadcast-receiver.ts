@@ -67,7 +67,8 @@ export class BroadcastReceiver {
 
   #open(mark: GossipMark, sealed: Uint8Array): Uint8Array | undefined {
     const bytes = this.#port.ring.open(mark, sealed);
-    // The group key may have rotated. Once the new key is here, anti-entropy recovers the message.
+    // If the broadcast cannot be decrypted, this device may have missed a rotation of the group key, so note that it
+    // has to catch up. Once it has the new key, anti-entropy recovers the message.
     this.isBehind ||= bytes === undefined;
     return bytes;
   }
@@ -75,7 +76,8 @@ export class BroadcastReceiver {
   #take(entry: Entry | undefined): boolean {
     if (entry === undefined) return false;
     const author = this.#port.members.members.get(entry.author);
-    // The author may be a new member. Once its grant is here, anti-entropy recovers the message.
+    // An unknown author may be a new member whose grant has not arrived yet, so note that this device has to catch up.
+    // Once it has the grant, anti-entropy recovers the message.
     if (author === undefined) return (this.isBehind = true);
     this.#port.take(entry);
     return entry.number <= author.upTo;

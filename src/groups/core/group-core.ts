@@ -77,7 +77,8 @@ export class GroupCore {
     this.roles?.review();
     if (this.membership.isIn) forks.act();
     neighbours.admit();
-    // A refused event has no effects, so the progress of anti-entropy must not be noted as reported to the handle.
+    // Report the progress of anti-entropy to the group's handle, unless the event was refused. A refused event's
+    // effects are discarded, so the report would be lost, and yet be remembered as sent.
     if (event.outcome.refused === undefined) neighbours.report();
     kept.flush();
     this.roles?.voids.filter(event.outcome.updates);
@@ -93,15 +94,16 @@ export class GroupCore {
   tick(maySign: boolean = true): void {
     const { event, ring, kept, shared, neighbours, sync, ephemeral } = this.#parts;
     const { nowMs } = event;
-    // A group key that a former member may know must rotate before the keepers' tick encrypts anything with it.
+    // If a former member may know the group key, rotate it first, because this tick may go on to encrypt data for
+    // keepers with that key.
     if (maySign) this.membership.rotateIfStale();
     neighbours.catchUp(ephemeral.heartbeats.tick());
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
     neighbours.tick();
-    // The broadcast of a change to an app's replica, such as a Yjs document, may have missed a member, so those
-    // replicas are polled. Each poll summarises all of them, and `tick` may be called more often than the timer fires,
-    // so polls are rate-limited.
+    // A member may have missed the broadcast of a change to an app's replica, such as a Yjs document, so anti-entropy
+    // checks those replicas periodically. The check is rate-limited, because it computes a summary of every replica,
+    // and `tick` may be called more often than the group's timer fires.
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
       this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();

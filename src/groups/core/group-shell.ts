@@ -220,7 +220,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     });
   }
 
-  /** Runs a {@link command} in the topic of each earlier protocol version that this device is still in. */
+  /**
+   * After a protocol upgrade, the group's cores for earlier protocol versions may still run, each in its own topic.
+   * This runs a command on each of them.
+   */
   async commandEarlier(run: (core: GroupCore) => void): Promise<void> {
     await Promise.all([this.earlier?.command(run), this.earlier?.commandEarlier(run)]);
   }
@@ -340,7 +343,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   /** Emits a snapshot, and then each update. Fails when the group can no longer be read from disk. */
   readonly updates$: Observable<GroupUpdate> = defer(() => merge(of(this.#core.snapshot), this.#updates));
 
-  /** Runs the batched commands now. */
+  /** Runs the app's commands that are queued to share one commit, without waiting for more. */
   flush(): void {
     this.#batched.flush();
   }

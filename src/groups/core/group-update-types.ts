@@ -51,9 +51,9 @@ export type GroupUpdate =
    */
   | { readonly type: 'voids'; readonly entries: readonly Entry[] }
   /**
-   * A change in the log entries of apps that run in the group: some were added or stopped counting, or this device has
-   * found that it lacks some, or has received the last one that it lacked. The updates about messages (`all`,
-   * `messages` and `dropped`) never contain such entries.
+   * A change in the log entries written by apps that run in the group. It is emitted when such entries are added
+   * (`added`) or stop counting (`revoked`). It is also emitted when this device finds that some are missing, and when
+   * it has them all again. The updates about messages (`all`, `messages` and `dropped`) never contain such entries.
    */
   | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }

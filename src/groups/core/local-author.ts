@@ -51,8 +51,8 @@ export class LocalAuthor {
 
   /**
    * Continues this device's sequence numbers from its log and its saved values.
-   * @param ordersByTime true if the group began under protocol v1, whose wall-clock order the Lamport timestamps
-   *   continue
+   * @param ordersByTime true if the group began under protocol v1, which sorts messages by wall-clock time. New Lamport
+   *   timestamps are then at least the current time, so that new messages sort after the old ones
    * @param past the record of an earlier membership, if this device has left the group before
    */
   constructor(port: LocalAuthorPort, ordersByTime: boolean, past: PastMembership | undefined) {
@@ -98,7 +98,8 @@ export class LocalAuthor {
     const { event, keepers, membership, ephemeral, shared } = this.#port;
     if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();
     shared.sentEphemeral(kind);
-    // The kind `gone` means that this device closes the group, so the last changes must reach the keepers now.
+    // An ephemeral message of the kind `gone` announces that this device is closing the group, so upload its last
+    // changes to the keepers now.
     if (kind === 'gone') keepers.run((keeperSync) => keeperSync.hurry(event.nowMs));
     return ephemeral.send(kind, data, event.nowMs);
   }

@@ -65,8 +65,8 @@ interface StoredRun extends SavedRun {
 }
 
 /**
- * All saved messages of one author, in runs of consecutive ones. All of that author's entries share this one `author`
- * string, which makes them fast to compare.
+ * All saved messages of one author. A run is a sequence of consecutive messages that are saved under one database key.
+ * All of the author's entries share this one `author` string, which makes them fast to compare.
  */
 interface AuthorRuns {
   readonly author: PeerId;
@@ -134,9 +134,9 @@ export function restore(
 }
 
 /**
- * Lists an author's entries by sequence number. Consecutive entries are saved together in runs, and it sorts those
- * instead of the entries, since a full group has only 40 runs for 10,000 entries.
- * @param closed the indexes of the full runs (blocks) that may stay undecoded
+ * Lists an author's entries by sequence number. A run is a sequence of consecutive entries that are saved as one
+ * database value. Sorting the runs is cheaper than sorting the entries: 10,000 entries make only 40 runs.
+ * @param closed the indexes of the blocks (full runs) that may stay undecoded
  * @param upTo the sequence number of the author's last entry that counts
  */
 function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
@@ -156,10 +156,11 @@ function openInto<List extends Found[]>(list: List, run: StoredRun): List {
 }
 
 /**
- * Makes a predicate that tells an author's log entries written by apps from chat messages. To decode as few entries as
- * it can, it uses the saved index of the batches that hold only entries of apps. Release 9ff840f wrote no such index.
+ * Makes a predicate that says whether a log entry of this author is an app entry, and not a chat message. To decode as
+ * few entries as it can, it uses the saved list of the blocks that hold only app entries. Release 9ff840f saved no such
+ * list.
  * @param last the author's last entry
- * @returns `undefined` if no app has written an entry as this author
+ * @returns `undefined` if the author has no app entries
  */
 function appTestOf(saved: SavedValues, author: PeerId, last: Found): ((entry: Entry) => boolean) | undefined {
   const indexes = saved.get(appBlocksKey(author)) as readonly number[] | undefined;

@@ -55,7 +55,8 @@ const TAKEOVER_DELAY_MS = 2_000;
 /** The longest pause before a failed reconciliation is tried again, in ms (our choice). */
 const MAX_PAUSE_MS = 300_000;
 /**
- * How long a new device waits for the device map and for each group's history, in ms: as long as a newcomer to a group.
+ * How long a newly linked device waits for the device map, and for each group's history, in ms. A newcomer who joins a
+ * group by an invite link waits equally long for its history.
  */
 const HISTORY_MS = 5_000;
 
@@ -217,9 +218,10 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * Links a new device. The device is admitted to all groups before it learns of them, so members serve it as soon as
-   * it asks.
-   * @param speaks the newest group protocol version of the device. It stays out of newer groups
+   * Links a new device of the user. The device is admitted to the user's groups before it learns of them, so their
+   * members already accept it when it first asks them for data.
+   * @param speaks the newest group protocol version that the device speaks. It is not admitted to groups of a newer
+   *   version
    */
   async admit(device: PeerId, speaks: number): Promise<DeviceWelcome> {
     const { our, name, pals } = this.#port;

@@ -29,13 +29,13 @@ export interface DeviceLinkClientPort {
 
 /** The answer that admits a new device: the credentials of the device group, and the user's settings. */
 export interface DeviceWelcome extends GroupCredentials {
-  /** The person's first device in the device group. */
+  /** The user's id in the device group, which is the id of the user's first device there. */
   readonly person: PeerId;
   /** The user's name. */
   readonly name: string;
   /**
-   * The user's blocked peers and app configs, as the registers of `trust-settings-sync.ts`. Release 9ff840f neither
-   * sends nor reads them.
+   * The user's blocked peers and app configs, each setting as a CRDT register with a version vector (see
+   * `trust-settings-sync.ts`). Release 9ff840f neither sends nor reads them.
    */
   readonly trust?: unknown;
 }

@@ -120,8 +120,8 @@ export class DeviceLinking {
     const invite = memberHash(token);
     const before = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
     if (before?.invite === invite) return;
-    // A device that is already linked to others refuses an invite link, unless one of those devices made it: they may
-    // have removed this device without its knowledge, and now invite it back.
+    // If this device is already linked to other devices, it accepts a device invite link only from one of them. That
+    // exception is needed because they may have removed this device without its knowledge, and now invite it back.
     const devices = this.#list.devices();
     const isKnown = devices.some(({ id, isThis }) => id === inviter && !isThis);
     if (devices.length > 1 && !isKnown)
@@ -133,8 +133,9 @@ export class DeviceLinking {
     // Save the user's blocked peers and app configs before saving that this device is linked, so that even after a
     // crash it never runs an app without them.
     await this.trust.reconciled(trust);
-    // This device's backups from before it was linked go on working in their groups, so carry their entries over to the
-    // new device group.
+    // Backups that this device made before it was linked still give access to the user's groups. The old device map,
+    // which lists them, is about to be deleted, so read those entries now, to copy them into the new device group's
+    // map.
     const backups = this.myDevices?.is(credentials) === false ? this.myDevices.revocation.backupEntries : {};
     await (this.myDevices?.is(credentials) === true && isKnown ? this.myDevices.close() : this.myDevices?.wipe());
     // Adopt the user's name from the other device before friends see this device.
@@ -153,8 +154,8 @@ export class DeviceLinking {
   }
 
   /**
-   * Creates a hidden group for the user's devices if there is none, or if this device was removed from it, for example
-   * by the thief of another device.
+   * Creates a new device group (the hidden group of the user's devices) if this device has none, or was removed from
+   * its old one, for example by somebody who stole another of the user's devices.
    */
   async #beginNow(): Promise<DeviceGroupReconciler> {
     const { our, newSecret } = this.#port;

@@ -93,7 +93,10 @@ export class DeviceMap {
     return this.get(DEVICE + device) !== undefined && this.get(FOLLOWS + device) === undefined;
   }
 
-  /** Whether the key is in the replicated map, so that the user's other devices can know it. */
+  /**
+   * Whether the key is in the replicated device map, where the user's other devices can see it. False for a key that
+   * this device is still writing.
+   */
   isPublished(key: string): boolean {
     return this.#map.has(key);
   }
@@ -134,9 +137,10 @@ export class DeviceMap {
     for (const [key, value] of all) this.#pending.set(key, value);
     try {
       await this.#group.command((core) => {
-        // Save the base of the three-way merge only if the map accepts the write. If the map refuses, the whole event
-        // is refused. Had that event saved anything, the group's core would restart, and its updates would trigger this
-        // write again at once.
+        // Write the entries to the device map. Only if the map accepts them, also save the local copy of the reconciled
+        // values, which is the base of the next three-way merge. If the map refuses, the whole event is refused, and
+        // must save nothing: a refused event that has saved something restarts the group's core, whose updates would
+        // trigger this write again at once.
         if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {

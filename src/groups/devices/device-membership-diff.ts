@@ -10,9 +10,9 @@ export interface DeviceDifferences {
    */
   readonly missing: readonly PeerId[];
   /**
-   * The user's devices that joined the group separately, and so count as another person there. Only those whose grant
-   * comes after this device's in the membership log are listed, since this device can declare only those to be its
-   * person's.
+   * The user's devices that joined the group separately, and so count as another person there. This device can claim
+   * such a device as the user's own only if its own grant comes first in the membership log, so the list has only
+   * devices with a later grant.
    */
   readonly apart: readonly PeerId[];
   /** Devices and backup keys that are no longer the user's, and are still in the group. */
@@ -33,8 +33,9 @@ export function differencesIn(
 ): DeviceDifferences {
   if (!group.mayRead(our)) return { missing: [], apart: [], lost: [] };
   const open = group.grants.filter(({ isOpen }) => isOpen);
-  // Members attribute a device to the person of its first grant that has not ended. So a device can claim another one
-  // as belonging to its own person only if its own grant comes earlier.
+  // Finds the position of a device's first grant that has not ended, which decides to which person the device belongs.
+  // The position matters because a device can claim another one for its own person only if the claiming device's first
+  // grant comes earlier.
   const firstOf = (device: PeerId): number => open.findIndex((grant) => grant.device === device);
   const ours = open[firstOf(our)]!;
   const isClaimed = (device: PeerId): boolean =>

@@ -43,8 +43,8 @@ export interface OwnDeviceState {
 type Labels = readonly string[];
 
 /**
- * Pending writes: `entries` go to the replicated device map, and `agreed` to the local base of the three-way merge
- * ({@link DeviceMap.agreed}).
+ * The writes that result from reconciling friends. `entries` go to the replicated device map. `agreed` has the labels
+ * as now reconciled, and is saved only on this device, as the base of the next three-way merge.
  */
 interface Writes {
   readonly entries: Record<string, unknown>;
@@ -56,7 +56,10 @@ interface Writes {
  * record it.
  */
 const DROPPED = 'dropped/';
-/** The most connected peers to remember: as many as a node has links (our choice). */
+/**
+ * Connected peers are remembered so that friends among them can be sent the user's device list when it changes. This is
+ * the limit on their number (our choice: as many as a node has links).
+ */
 const MAX_LINKS = 256;
 
 export class FriendListSync {
@@ -139,9 +142,9 @@ export class FriendListSync {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // The friend stays, with the labels in `next`, so clear the tombstones in the device map that record the removal of
-    // the friend or of those labels. Collect only the tombstones that exist now, so that one that arrives during the
-    // write below stays in force.
+    // The friend stays a friend, so the device map's tombstones that record the removal of this friend, or of a label
+    // that the friend keeps, have to be cleared. Collect them now, so that a tombstone that arrives during the write
+    // below stays in force.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -154,10 +157,10 @@ export class FriendListSync {
   }
 
   /**
-   * The ids under which to look for tombstones that apply to `pal`, a device of a friend. A tombstone is a record in
-   * the device map that the user dropped a friend or a label. The ids are that of `pal`, and that of the device whose
-   * labels `pal` inherited. The former is left out while any device of the user runs release 9ff840f. That release
-   * cannot clear a tombstone, so the user could never add that friend or label again there.
+   * A tombstone is a record in the device map that the user dropped a friend or a label, and is stored under the id of
+   * one of the friend's devices. This returns the ids whose tombstones apply to the device `pal`: its own, and that of
+   * the device from which it inherited its labels. Its own id is left out while any device of the user runs release
+   * 9ff840f. That release cannot clear a tombstone, so the user could never add the friend or the label again there.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -220,16 +223,16 @@ export class FriendListSync {
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, topic } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
-    // Send nothing while the removal of one of the user's devices is being written. The signed device list goes out
-    // with a list of the groups from which the user's own devices remove the lost one, and that list could still be
-    // wrong. A correction would come too late: a friend acts on a lost device only when it first learns of the loss.
+    // Send nothing while the removal of a lost device of the user is still being written. Along with the device list,
+    // the friend is told from which groups the user's own devices remove the lost one, and that could still be wrong. A
+    // correction would come too late: a friend acts on a lost device only when it first learns of the loss.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
-    // A user with one device sends no list, unless a backup was revoked: the friend must not accept a device that is
-    // restored from that backup.
+    // A user with only one device has no need to send friends a device list, unless the user has revoked a backup.
+    // Friends must learn of that, so that they do not accept a device that is restored from it.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // If the user has lost a device, also list the groups from which the user's other devices remove it (`covered`).
-    // The friend removes it from any other group.
+    // If the user has lost a device, also tell the friend from which groups the user's other devices remove it. The
+    // friend removes it from any other group.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
@@ -242,9 +245,9 @@ export class FriendListSync {
 }
 
 /**
- * The writes to the device map for a peer that has become a friend on this device. Tombstones, which record that the
- * user took a label off this friend, are cleared only if the user added the friend, and not after an automatic
- * addition.
+ * The writes to the device map for a peer that has become a friend on this device. The map may have tombstones, which
+ * record that the user once took a label off this friend. Those for the friend's new labels are cleared if the user
+ * added the friend, but not if the node added it automatically.
  */
 function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): Writes {
   const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
@@ -263,7 +266,10 @@ function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };
 }
 
-/** A three-way merge: the labels in the map, with the user's local changes since the last reconciliation. */
+/**
+ * A three-way merge of a friend's labels. It starts from those in the device map (`noted`), and applies the user's
+ * changes on this device: the difference between the labels at the last reconciliation (`before`) and now (`ours`).
+ */
 function merged(noted: Labels, before: Labels, ours: Labels): Labels {
   const added = without(ours, before);
   return [...without(without(noted, without(before, ours)), added), ...added].sort();

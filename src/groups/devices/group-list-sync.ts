@@ -51,9 +51,9 @@ export interface OpenedGroup {
 }
 
 /**
- * Two devices of the user may each have created a group of the same name, and the two are merged only if nobody else is
- * in them. This is how long to wait for the other group's member list, in ms: as long as a newcomer waits for the
- * history.
+ * Two devices of the user may each have created a group of the same name, and the two groups are merged only if nobody
+ * else is in them. This is how long a device waits for the member list of the other device's group, in ms. A newcomer
+ * to a group waits equally long for its history.
  */
 const VISIT_MS = 5_000;
 
@@ -167,8 +167,9 @@ export class GroupListSync {
 
   /**
    * Applies the device map to this device's groups, and adds this device's new groups to the map.
-   * @param retries how often this device has waited for another one to act
-   * @returns `false` if something has failed, or waits for another device
+   * @param retries how many reconciliations in a row have been incomplete. It decides when this device stops waiting
+   *   for another device of the user to act, and acts itself
+   * @returns `false` if the work is incomplete: something has failed, or is left to another device for now
    */
   async reconcile(retries: number): Promise<boolean> {
     const hasAll = await this.#reconcileList(retries);
@@ -228,14 +229,15 @@ export class GroupListSync {
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // The groups in `missing` were just joined automatically, so record them as groups that this device already had.
-    // Otherwise `#reconcileLeft` would conclude that the user had rejoined them by hand, and would clear any record
-    // that the user has left one of them meanwhile.
+    // Record the groups that were just joined automatically as groups that this device already had. The next step takes
+    // any other new group for one that the user has rejoined by hand, and clears the device map's record that the user
+    // left it. That would be wrong if the user has left one of these groups meanwhile.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
     const news = [...here].filter(([id, [, group]]) => !entries.has(id) || isBelow(entries.get(id)!, versionOf(group)));
-    // Admit the other devices before they learn of the group, so that members serve them as soon as they ask.
+    // Admit the user's other devices to each new group before listing it in the device map, where they learn of it. The
+    // group's members then already accept those devices when they first ask for data.
     if (others.length > 0)
       await Promise.allSettled(
         news.map(async ([id, [name]]) => this.#reconcileMembers(await this.#open(id, name), id)),
@@ -283,7 +285,10 @@ export class GroupListSync {
     return this.#map.write(Object.fromEntries(keys.map((key) => [key, null])));
   }
 
-  /** Readmits the user's removed devices after a member has invited the user anew. Nothing else brings them back. */
+  /**
+   * After the user has accepted a new invite to a group, admits those of the user's other devices that were removed
+   * from that group. The periodic reconciliation never readmits a removed device.
+   */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
     // A device that the user has removed is on its own, so its invite is not one for the remaining devices.
@@ -299,8 +304,8 @@ export class GroupListSync {
 
   /**
    * Joins a group that another device of the user is in.
-   * @returns `false` if a local group has the same name, and the other device first gets a chance to merge its group
-   *   into that one
+   * @returns `false` if joining is postponed: this device has its own group of that name, and first gives the other
+   *   device a chance to merge the two by joining this device's group
    */
   async #join(
     { name, person, replaces, ...credentials }: GroupEntry,
@@ -313,7 +318,8 @@ export class GroupListSync {
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
-      // The user may have joined the group by an invite link meanwhile.
+      // Skip the group if this device has it by now: the user may have joined it by an invite link during the wait
+      // above.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group, DEFAULT_RETENTION)).release();
@@ -331,9 +337,10 @@ export class GroupListSync {
   }
 
   /**
-   * Whether the local group of that name may be merged into `other`, a group from another device of the user. An app
-   * that calls `node.group(name)` on two devices before they sync creates two such groups. Both must be private (only
-   * the user was ever in them), unless the user explicitly chose to copy the local group into `other`.
+   * Whether this device's group `same` may be merged into `other`, a group from another device of the user that has the
+   * same name. An app that calls `node.group(name)` on two devices before they sync creates two such groups. A merge
+   * requires that both are private (only the user was ever in them), unless the user explicitly chose to copy this
+   * device's group into the other.
    */
   async #mayReplace(
     name: string,
@@ -405,7 +412,8 @@ export class GroupListSync {
     // This device no longer has the group with this id: another group has taken its local name meanwhile. The device
     // map's entries for the id must not be applied to that other group.
     if (!this.#here.has(id)) return false;
-    // On another device, the user left this group with all devices, so complete the leave here.
+    // On another device, the user has chosen to leave this group with all devices. That has already ended this device's
+    // membership, so leave here, too, which deletes the local copy.
     if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
       await group.leave();
       return true;
@@ -439,7 +447,8 @@ export class GroupListSync {
     const { members } = group.shell!;
     const { version } = group.protocol;
     const staying = this.#devices.inside.filter((device) => !this.#hasLeft(id, device));
-    // A device that cannot run the group would be a member that never takes part.
+    // Do not admit a device whose release lacks the group's protocol version: it would be a member that never takes
+    // part.
     const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#map, device, version));
     const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#map, device, version));
     if (tooOld.length > 0) {
@@ -448,7 +457,8 @@ export class GroupListSync {
     }
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
-    // A lost device is removed at once. Only admissions wait for another of the user's devices to act first.
+    // Remove lost devices at once. The user's devices take turns for admissions, so that only one of them signs each,
+    // but a removal does not wait for this device's turn.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));

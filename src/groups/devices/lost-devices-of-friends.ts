@@ -40,8 +40,8 @@ export function groupTag(friend: PeerId, group: string): string {
  * this device lacks the authority, it raises the event `lost-device`.
  */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
-  // Skip the groups from which the friend removes the lost devices. There, a removal by this device would also revoke
-  // the lost device's backup, which the friend may be about to restore.
+  // Skip the groups from which the friend's own devices remove the lost ones. Their removal keeps the lost device's
+  // backup valid, whereas a removal by this device would revoke that backup, which the friend may be about to restore.
   const uncovered = [...port.directory.groups].filter(
     ([, saved]) => !loss.covered.includes(groupTag(port.our, idOfGroup(saved))),
   );

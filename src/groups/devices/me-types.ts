@@ -26,11 +26,13 @@ export interface Newcomer {
 export interface StillThere {
   readonly group: string;
   /**
-   * The names of the other members, as far as this device knows them. They go on sending messages to the device or
-   * backup.
+   * The names of the group's other members, as far as this device knows them. They go on sending messages to the lost
+   * device, or to a device that is restored from the backup.
    */
   readonly friends: readonly string[];
-  /** The devices that are still in the group. Empty for a backup that nobody has restored. */
+  /**
+   * The devices that should have lost access, and are still in the group. Empty for a backup that nobody has restored.
+   */
   readonly devices: readonly PeerId[];
   /**
    * Why the lost device or the backup still has access to the group:
@@ -70,9 +72,10 @@ export interface Me {
    */
   readonly hidden: readonly string[];
   /**
-   * Makes a link for one more device of yours: `createNode({ dir, link })`. It brings all groups with their history,
-   * and all friends. It works once, for an hour, while this node is running. Show it as a QR code.
-   * @param options.confirm asks your user whether the newcomer is theirs. Nothing leaves this device before that.
+   * Makes an invite link for one more device of yours. Pass it to `createNode({ dir, link })` on that device, which
+   * then gets all your groups with their history, and all your friends. The link works once, for an hour, while this
+   * node is running. Show it as a QR code.
+   * @param options.confirm asks your user whether the new device is theirs. It gets no data before the user agrees
    * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node
    */
   link(options: { readonly confirm: (newcomer: Newcomer) => boolean | Promise<boolean> }): Promise<string>;
@@ -104,9 +107,10 @@ export interface Me {
   /** The backups of all your devices that still work, newest first. */
   readonly backups: readonly SavedBackup[];
   /**
-   * Ends a backup, in all your groups, which get new keys. The file still opens, with what it holds, but gets nothing
-   * new. Devices that it made stay if {@link devices} lists them.
-   * @param id from {@link backups}, or that of an earlier call, while a group that it reported as `failed` still fails
+   * Revokes a backup in all your groups, which get new keys. The backup file can still be decrypted, but gives no
+   * access to newer data. Devices that were restored from it stay yours if {@link devices} lists them.
+   * @param id the backup's id, from {@link backups}. If an earlier call reported a group as `failed`, you can pass the
+   *   same id again for as long as that group still fails
    * @returns each group in which the backup still works. Only an empty list means success
    * @throws HearsayError `HEARSAY_BAD_BACKUP` for any other id
    */

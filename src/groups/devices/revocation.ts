@@ -47,18 +47,21 @@ interface Unfinished {
   readonly groups: readonly string[];
 }
 
-/** The key prefix of each {@link Unfinished} in the device group's saved values. The backup's id follows it. */
+/**
+ * The key prefix, in the device group's saved values, for the records of backups that have yet to be revoked in some
+ * groups. The backup's id follows it.
+ */
 const REVOKING = 'revoking/';
 
 /**
- * The most backups of one device whose grants stay listed in the device map (our choice: each takes 70 bytes for each
- * group).
+ * To revoke a backup that was never restored, a device needs the ids of that backup's grants. The device map lists
+ * those ids for at most this many backups of each device (our choice: a backup takes 70 bytes for each group).
  */
 const MAX_DETAILED = 32;
 
 export class Revocation {
   readonly #port: RevocationPort;
-  /** The ids of the backups for which a call of `revoke` is running. `retry` skips them. */
+  /** The ids of the backups that a call of `node.me.revoke` is revoking right now. Background retries skip them. */
   readonly #inCall = new Set<string>();
 
   constructor(port: RevocationPort) {
@@ -131,9 +134,9 @@ export class Revocation {
   }
 
   /**
-   * Revokes a backup in all of the user's groups, for `node.me.revoke`. The call may be repeated while a group has
-   * failed.
-   * @returns the groups in which it still works
+   * Revokes a backup in all of the user's groups, for `node.me.revoke`. If that fails in some group, the method may be
+   * called again with the same id.
+   * @returns the groups in which the backup still works
    */
   async revoke(id: string): Promise<readonly StillThere[]> {
     const { handle, groups } = this.#port;
@@ -157,8 +160,9 @@ export class Revocation {
           if (key === undefined) core.membership.revoke(id);
           else core.remove([key]);
         }
-        // Save the intent in the same commit: a full disk or a crash may prevent any later write. If the backup still
-        // works, the device group has refused.
+        // In the same commit, save the list of groups in which the backup has yet to be revoked, since a full disk or a
+        // crash may prevent any later write. Save nothing if the backup is still listed as working, which means that
+        // the device group has refused the revocation.
         if (this.#makerOf(id) === undefined) core.save({ [REVOKING + id]: intent });
       });
       const results = await this.#finish(id, intent, all, backup);
@@ -179,7 +183,8 @@ export class Revocation {
       const opened = await this.#port.groups.openAll(intent.groups);
       await catchUpWithOnline(opened);
       const results = await this.#finish(id, intent, opened, this.#grantsOf(id));
-      // No caller waits for a retry, so a group that refuses for good reports that as an event.
+      // This retry runs in the background, with no caller to report to. So if the backup can never be revoked in a
+      // group, tell the app by an event of that group.
       for (const [i, [still]] of results.entries())
         if (still !== undefined && still.reason !== 'failed')
           opened[i]!.handle?.warn({
@@ -196,7 +201,7 @@ export class Revocation {
     return new Map(saved.map(([key, intent]) => [key.slice(REVOKING.length), intent as Unfinished]));
   }
 
-  /** The device that made a backup, or `undefined` if no such backup works. */
+  /** The device that made the backup with this id. `undefined` if the id is unknown, or the backup is revoked. */
   #makerOf(id: string): PeerId | undefined {
     return this.backups.find((backup) => backup.id === id)?.by;
   }
@@ -207,8 +212,9 @@ export class Revocation {
   }
 
   /**
-   * Revokes a backup in these groups, and narrows the saved intent to those that failed.
-   * @returns the result for each group, in their order
+   * Revokes a backup in the given groups. It then updates the saved list of groups in which the revocation is
+   * unfinished, so that only those in which it failed are retried.
+   * @returns the result for each group, in the order of `opened`
    */
   async #finish(
     id: string,
@@ -219,7 +225,8 @@ export class Revocation {
     const results = await Promise.all(opened.map((group) => this.#revokeIn(group, backup)));
     const groups = opened.flatMap((group, i) => (results[i]![0]?.reason === 'failed' ? group.id : []));
     const rest = groups.length === 0 ? undefined : { ...intent, groups };
-    // If this write fails, the whole intent stays. Its retry at worst rotates a key once more.
+    // Save which groups are left to retry. If this write fails, the revocation is retried in all of the groups, which
+    // at worst rotates a group key once more.
     if (rest?.groups.length !== intent.groups.length)
       await this.#port.handle.command((core) => core.save({ [REVOKING + id]: rest })).catch(() => undefined);
     return results;
@@ -238,8 +245,8 @@ export class Revocation {
     // lists the ids of its grants.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
     if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
-    // Rotate the group key even if the backup has no grant in this group. The secret of a group that is newer than the
-    // backup is in the device map, which the holder of the backup can decrypt.
+    // Rotate the group key even if the backup has no grant here because the group is newer than the backup. The group's
+    // secret is in the device map, which the holder of the backup can decrypt, and so may know the current key.
     return handle
       .command(({ membership }) =>
         grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
@@ -265,11 +272,13 @@ export class Revocation {
     const devices = [lost, ...origins.filter((device) => members.isSpare(device))];
     const elsewhere = groups.elsewhere(lost).map(({ name }) => stillThere(name, 'not-in-group', [lost]));
     await handle.command((core) => {
-      // The lost device's map entries stop counting, so this device writes the needed ones again as its own.
+      // Removing the lost device invalidates the entries that it wrote to the device map. Read them first, so that this
+      // device can write the needed ones again as its own.
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, map.backupGrantsOf([lost], id));
-      // Write the lost device's entries in the device map again as this device's own. Do so for one kind of entry at a
-      // time, and tolerate failure: a thief may have filled the map, and that must not stop the removal.
+      // The removal has invalidated the lost device's entries in the device map, so write them again as this device's
+      // own. A thief may have filled the map, and that must not stop the removal. So each kind of entry is written
+      // separately, and a write that does not fit is ignored.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
     });
@@ -301,8 +310,9 @@ export class Revocation {
   }
 
   /**
-   * Catches up on the last messages and invites of a lost device.
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if somebody who may know more is offline, unless `isUrgent`
+   * Before a lost device is removed, fetches its last messages and admissions from the members of each group, since the
+   * removal undoes those that this device has not seen.
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if a member who may have more of them is offline, unless `isUrgent`
    */
   async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
     const unheard = await Promise.all(
@@ -325,7 +335,10 @@ export class Revocation {
   }
 }
 
-/** Catches up with the online members of each open group, who may know that a backup was restored. */
+/**
+ * Syncs each open group with its online members before a backup is revoked. If the backup was restored, they may have
+ * the statements that show it.
+ */
 function catchUpWithOnline(groups: readonly Pick<OpenedGroup, 'handle'>[]): Promise<unknown> {
   const open = groups.flatMap(({ handle }) => handle ?? []);
   return Promise.all(open.map(async (group) => (await group.departures()).unheard(() => [], true)));

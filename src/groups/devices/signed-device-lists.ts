@@ -147,9 +147,10 @@ async function changeDevices(
 }
 
 /**
- * Sends a friend's device the removals that it has missed. Devices of one person that are never online together would
- * otherwise go on admitting a lost one to their groups.
- * @param data the device's list, which {@link receiveDeviceList} has accepted
+ * If a friend's device has sent a device list that lacks removals which this node knows from the friend's other
+ * devices, sends it those statements. Otherwise, if the friend's devices are never online together, that device would
+ * go on admitting a lost one to the friend's groups.
+ * @param data the device list that it sent, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
   { peers, topic }: { readonly peers: RemoteAgents; readonly topic: string },

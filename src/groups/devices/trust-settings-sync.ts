@@ -1,8 +1,8 @@
 /**
- * Replicates the user's blocked peers and app configs across the user's devices, as the CRDT registers of
- * `trust-settings-crdt.ts`. Each device saves the merged registers locally, and also copies them to the device map
- * under the same keys. So a setting outlives both its entry in the map and the device that wrote it. Apps read their
- * registers when they start, and after each change.
+ * Replicates the user's blocked peers and app configs across the user's devices. Each setting is a CRDT register: a
+ * value with a version vector (`trust-settings-crdt.ts`). Each device saves the merged registers locally, and also
+ * copies them to the device map under the same keys. Thanks to the local copies, a setting survives if its map entry
+ * disappears, or the device that wrote it is removed. Apps read their settings when they start, and after each change.
  */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -56,7 +56,10 @@ const BLOCKS = `${TRUST}blocked/`;
  * Once a tombstone is dropped, a device that missed that unblocking blocks the peer again.
  */
 const MAX_UNBLOCKED = 16;
-/** The pause after a failure, such as a full disk or map, in ms (our choice). */
+/**
+ * The pause before the trust settings are synced again after a failure, such as a full disk or a full device map, in ms
+ * (our choice).
+ */
 const RETRY_MS = 30_000;
 const UNSHARED: AgentEvent = {
   name: 'trust-not-shared',
@@ -65,11 +68,13 @@ const UNSHARED: AgentEvent = {
 
 export class TrustSettingsSync {
   readonly #port: MyTrustPort;
-  /** Apps whose saved config may have changed since it was last copied into the replicated registers. */
+  /**
+   * Apps whose saved config may have changed since it was last copied into the settings that the user's devices share.
+   */
   readonly #stale: Set<string>;
   /**
-   * Devices that the user has just blocked. Blocking a blocked device again writes a new version, which overrules an
-   * unblocking that this device has not seen.
+   * Peers that the user has just blocked. Each gets a new version in the replicated block list, even if it was blocked
+   * already. That way the block wins over a concurrent unblocking on another device of the user.
    */
   readonly #justBlocked = new Set<string>();
   #warnings: readonly AgentEvent[] = [];
@@ -110,7 +115,7 @@ export class TrustSettingsSync {
   /**
    * Merges this device's blocked peers and app configs with those that the user's devices replicate, and resolves once
    * this device has applied and saved the result.
-   * @param given further registers to merge, which an existing device sent when it linked this one
+   * @param given further settings to merge, which another device of the user sent when it linked this one
    * @throws HearsayError if the write to disk fails
    */
   reconciled(given?: unknown): Promise<void> {
@@ -169,9 +174,9 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Applies and saves the merged trust settings. Peers are blocked before the registers are saved. In the other order,
-   * a crash in between would leave a saved block that is not in force, which looks as if the user had unblocked the
-   * peer.
+   * Applies and saves the blocked peers and app configs that were merged from all of the user's devices. Peers are
+   * blocked in the friend graph first, and the merged settings are saved afterwards. In the other order, a crash in
+   * between would leave a saved block that is not in force, which looks as if the user had unblocked the peer.
    */
   async #apply(all: AllTrust): Promise<void> {
     const { our, pals, invites, save, trustChanged } = this.#port;
@@ -214,9 +219,10 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Compares the peers that are blocked now with the saved registers of the sharded block list.
-   * @returns the shards in which the user has blocked or unblocked somebody, with new versions for those peers'
-   *   registers
+   * Finds the user's local changes to the block list, by comparing the peers that are blocked now with the saved copy
+   * of the replicated list. That list is split into shards by peer id.
+   * @returns the shards in which the user has blocked or unblocked somebody, with a new version vector for each such
+   *   peer
    */
   #blocks(): AllTrust {
     const { our, pals, clock } = this.#port;
@@ -256,8 +262,8 @@ export class TrustSettingsSync {
 }
 
 /**
- * Merges all copies of one app's config, or of one shard of the list of blocked peers. It skips malformed registers, so
- * a broken device cannot stop the others.
+ * Merges all copies of one app's config, or of one shard of the list of blocked peers. It skips malformed settings, so
+ * that one broken device cannot stop the user's other devices from syncing.
  */
 function mergedAt(key: string, copies: readonly unknown[]): Registers {
   const isBlocks = key.startsWith(BLOCKS);

@@ -22,7 +22,8 @@ export async function readName(store: Pick<Store, 'readMeta'>, given: string | u
 
 /**
  * Saves the user's new name after a rename.
- * @param given the user's name that the app passed at this start. The saved name holds until the app passes another
+ * @param given the name that the app passed when it started the node. It is saved, too: at later starts, the new name
+ *   applies only while the app still passes this one
  */
 export function writeName(store: Pick<Store, 'writeMeta'>, name: string, given: string | undefined): void {
   store.writeMeta(KEY, encodePayload([name, given ?? null]));

@@ -53,7 +53,11 @@ export function safeName(name: string): string {
   return short === '' || RESERVED.test(short) ? `file_${endOf(short, 'file_'.length)}` : short;
 }
 
-/** The longest valid suffix of a file name, which keeps the extension. @param room characters to leave free */
+/**
+ * Replaces the forbidden characters in a file name, and shortens it to the length limit. It cuts from the front, so
+ * that the extension stays.
+ * @param room how many characters to leave free for a prefix
+ */
 function endOf(name: string, room: number = 0): string {
   const characters = [...name.slice(-MAX_READ).replace(NOT_IN_NAMES, '_')];
   const to = characters.findLastIndex((one) => !NOT_AT_ENDS.test(one)) + 1;

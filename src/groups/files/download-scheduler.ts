@@ -64,8 +64,8 @@ interface PendingRequest extends ChunkRange {
   readonly attempt: Attempt;
   readonly atMs: number;
   /**
-   * The total bytes received from the member when this request was sent, from which the response yields a bandwidth
-   * sample.
+   * The total bytes that had been received from the member when this request was sent. The growth of that total until
+   * the response is complete gives an estimate of the bandwidth.
    */
   readonly bytesBefore: number;
   /** When the last piece of the response arrived. */
@@ -206,7 +206,7 @@ export class DownloadScheduler {
     return this.#awaited.has(file);
   }
 
-  /** Continues a download at the chunk that the app is reading. */
+  /** Moves a file's download to the chunk that the app is reading, so that this chunk is requested next. */
   read(file: string, chunk: number, nowMs: number): void {
     this.#of(file)?.read(chunk);
     this.#ask(nowMs);
@@ -260,7 +260,7 @@ export class DownloadScheduler {
     request.heardMs = nowMs;
   }
 
-  /** Notes that a response is complete and decrypted. */
+  /** Notes that the response to the chunk request with this number has fully arrived, and is decrypted. */
   receivedAll(number: number, pieces: readonly Uint8Array[], nowMs: number): void {
     const request = this.#requests.get(number);
     if (request === undefined) return;
@@ -279,9 +279,10 @@ export class DownloadScheduler {
   }
 
   /**
-   * Notes that a request has failed.
-   * @param mayHaveIt true if the member is busy, or its link broke
-   * @param isForbidden true if the member may not have heard of this device yet, as right after a restore
+   * Notes that a chunk request has failed.
+   * @param mayHaveIt true if the member may have the chunk all the same, because it was only busy, or its link broke
+   * @param isForbidden true if the member refused because it does not know this device as a member. That may soon
+   *   change, as when this device was just restored from a backup
    */
   refused(number: number, mayHaveIt: boolean, nowMs: number, isForbidden: boolean = false): void {
     const request = this.#requests.get(number);

@@ -7,7 +7,7 @@ import type { Attachment } from './attachment.ts';
 /** The progress of a file's download. */
 export interface FileProgress {
   readonly loadedBytes: number;
-  /** The number of members that the rest comes from. 0 while nobody who has the file is online. */
+  /** The number of members from which the file is being downloaded. 0 while nobody who has the file is online. */
   readonly from: number;
   /** No member who is online has the file, and no keeper does. Loading waits for somebody who does. */
   readonly isUnavailable?: true;

@@ -1,4 +1,4 @@
-/** Reads an attached source chunk by chunk, and computes the file's content address. */
+/** Reads the content that an app attaches chunk by chunk, and computes the file's content address. */
 import { hash } from '#ciphers';
 import { concat } from '../../base/util/concat.ts';
 import { HearsayError } from '../../base/errors.ts';

@@ -47,8 +47,9 @@ const KEEPERS_RETRY_MS = 60_000;
 /** The most bytes that are read from disk for one member at a time: the largest request window of a correct member. */
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
 /**
- * How many of the latest attached files are remembered, so that the take-back of an older message does not delete them
- * before they are sent (our choice: more than a user picks before sending).
+ * A user may attach a file again while an older message with that file is being taken back, and the take-back must not
+ * delete it. So the latest attached files are remembered, up to this many (our choice: more than a user picks before
+ * sending).
  */
 const MAX_ATTACHED = 1_024;
 
@@ -165,7 +166,8 @@ export class Files {
    * Whether the user still needs a file that a take-back would delete. That is so in two cases: the user has attached
    * the file again, for a future message; or this device attached the file, and all taken-back messages that name it
    * are other people's.
-   * @param keys the encryption keys of the attachments that were taken back
+   * @param keys the encryption keys of the attachments that were taken back. Each attachment has a new key, so any
+   *   other key shows that the file was attached again
    */
   isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
     const key = this.#attached.get(file);

@@ -1,4 +1,7 @@
-/** SHA-256 and AES-256-GCM for file transfers in Node. A chunk takes half a ms, too little to hand to a thread. */
+/**
+ * SHA-256 and AES-256-GCM for file transfers in Node. They run on the main thread: a chunk of a file takes half a
+ * millisecond, which is not worth handing to another thread.
+ */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 
 const AES = 'aes-256-gcm';

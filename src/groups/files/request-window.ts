@@ -12,8 +12,8 @@ const QUEUE_MS = 30;
 const MIN_REQUEST_BYTES: number = 8 * 1024;
 const MAX_REQUEST_BYTES: number = 256 * 1024;
 /**
- * The least bytes that a request counts against the window. So at most 512 requests are open, and small images still
- * fill the link (our choice).
+ * Each request counts as at least this many bytes against the flow-control window. That limits the open requests to 512
+ * in the largest window, which is still enough for many small images to fill the link (our choice).
  */
 const COUNTED_BYTES: number = 2 * 1024;
 /** The number of requests into which the window is divided. */

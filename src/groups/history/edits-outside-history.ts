@@ -27,8 +27,9 @@ export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, o
 
 /**
  * Builds the edit or take-back of a stored message of this user that `group.history` does not list, because the app
- * asked for only the latest messages. A take-back may also name a message that retention has pruned, by its id alone.
- * A pruned entry that left no tombstone is unknown, so its id is accepted even if the entry was an edit.
+ * asked for only the latest messages. A take-back may also name a message that the retention limit has pruned. This
+ * device may know nothing about a pruned entry, so it accepts the id without checking that the entry was a message, and
+ * not an edit.
  * @returns `undefined` for any other id, and for a message that is taken back already
  */
 export function changeOutsideHistory(

@@ -89,7 +89,10 @@ export class History<T> {
    */
   #pending: Stored<T>[] = [];
   readonly #older = new OlderMessages();
-  /** Late arrivals that sort among the older messages that are not shown yet. {@link showOlder} lists them. */
+  /**
+   * Messages that arrived late, and sort before the start of the visible history. They become visible when the app asks
+   * for older messages ({@link showOlder}).
+   */
   #early: Stored<T>[] = [];
   /**
    * The sort key, usually a Lamport timestamp, at which the visible history begins. `undefined` until the app has
@@ -177,9 +180,9 @@ export class History<T> {
     const unknown = this.#stored.size === 0 ? entries : entries.filter((entry) => !isKnown(entry));
     this.#count(entries);
     const from = this.#fromRank;
-    // Until the app opens the group and chooses how many messages to show, `from` is unset and all entries count as
-    // older than the visible history. That avoids reading each entry's timestamp (`order`), which would decode it from
-    // disk.
+    // Pick the entries that belong in the visible history, which begins at the timestamp `from`. Until the app opens
+    // the group and chooses how many messages to show, there is no such timestamp, and no entry is picked. That avoids
+    // reading each entry's timestamp (`order`), which would decode the entry from disk.
     const shown = from === undefined ? [] : unknown.filter(({ order }) => order >= from);
     this.#older.clear();
     this.#older.add(from === undefined ? unknown : unknown.filter(({ order }) => order < from));
@@ -202,8 +205,8 @@ export class History<T> {
     while (taken.length < count) {
       const entry = this.#older.takeNewest((one) => this.#order.rankFor(one));
       if (entry === undefined) break;
-      // Entries come newest first, and a change sorts after its target. So each change is indexed before its target is
-      // shown.
+      // Index the entry if it is an edit or a take-back. Such an entry sorts after the message that it changes, and
+      // this loop goes from newest to oldest, so it is always indexed before that message is shown.
       this.#changes.add(entry);
       take(entry);
       this.#fromRank = this.#order.rankOf(entry);
@@ -277,7 +280,7 @@ export class History<T> {
     return { id, hash: hashOfMessage(signed), ...(origin !== undefined && { origin }) };
   }
 
-  /** Restores the saved value of {@link receipts}. */
+  /** Restores the delivery receipts from a saved copy of {@link receipts}. */
   restoreReceipts(saved: unknown): void {
     this.#receipts = new Receipts(saved);
   }
@@ -445,8 +448,8 @@ export class History<T> {
     const { id, entry, isNew, isReported } = stored;
     const { author, data, at, order, seenAt = at } = entry;
     stored.rank = entry.number === 0 ? at : this.#order.rankOf(entry);
-    // Number 0 marks a message of the user that waits to be copied from a replaced private group. It is visible even
-    // before this device is admitted, and so before the device is a known sender.
+    // Sequence number 0 marks a message of the user that waits to be copied from a replaced private group. Show it as
+    // the user's own even if this device has not been admitted yet, and so is not among the group's known senders.
     const from = this.#senders.get(author) ?? (entry.number === 0 ? this.#senders.self : undefined);
     stored.message = undefined;
     if (from === undefined || !isForReaders(entry)) return false;
@@ -501,8 +504,9 @@ export class History<T> {
   }
 
   /**
-   * Marks messages as dropped. They leave the list at the app's next read, or when they are more than half of it, so
-   * eviction in a full group takes amortised constant time.
+   * Marks messages as dropped. They are removed from the sorted list of messages later, in bulk: when the app next
+   * reads the history, or when they make up more than half of the list. That way, evicting a message takes amortised
+   * constant time.
    */
   #drop(dropped: readonly Stored<T>[]): void {
     if (dropped.length === 0) return;
@@ -522,7 +526,10 @@ export class History<T> {
     this.#droppedInList = 0;
   }
 
-  /** Applies the schema. @param author the person to name in an `invalid` event. `undefined` reports nothing */
+  /**
+   * Validates a message's data against the app's schema.
+   * @param author the person to name in the `invalid` event if validation fails. With `undefined`, no event is emitted
+   */
   #validated(data: unknown, author: PeerId | undefined): { readonly data: T } | undefined {
     const checked = guarded<Validated>(() =>
       this.#schema === undefined ? { ok: true, value: data } : validate(this.#schema, data),

@@ -103,7 +103,7 @@ export class PersonalStore<T> {
     const marks = Object.fromEntries(entries.filter(isRead).map(({ author, number }) => [keyOf(author), number]));
     if (rank !== Infinity) this.#marks = marks;
     else [this.#marks, this.#baseline] = [{}, entries.length > 0 || isMember ? marks : null];
-    // If this write fails, the next start computes the marks again.
+    // Save the initial read marks. If this write fails, the next start computes them again.
     this.#save().catch(() => undefined);
   }
 
@@ -158,7 +158,7 @@ export class PersonalStore<T> {
     return { ...marks, got: Object.keys(got).length > MAX_RECEIPT_DEVICES ? {} : got, mutes: this.#mutes };
   }
 
-  /** Merges the {@link state} of another device of this user. */
+  /** Merges the read marks, receipts and mutes from another device of this user. */
   async merge(state: unknown): Promise<void> {
     const { read, baseline, got, mutes } = isRecord(state) ? state : ({} as Values);
     for (const [person, numbers] of entriesOf(got))

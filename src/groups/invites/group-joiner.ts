@@ -12,7 +12,10 @@ import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts'
 
 /** The longest that `node.accept` waits for the group's history, in ms. */
 const HISTORY_MS = 5_000;
-/** How long a newcomer whose grant has not arrived waits for the inviter's second answer, in ms (our choice). */
+/**
+ * If a newcomer's grant fails to arrive, the newcomer asks the inviter again, to learn whether the inviter is still a
+ * member. This is how long it waits for that answer, in ms (our choice).
+ */
 const RECHECK_MS = 2_000;
 /** How long a returning device waits for the delivery of its earlier goodbye, in ms (our choice). */
 const GOODBYE_WAIT_MS = 20_000;
@@ -61,8 +64,8 @@ export class GroupJoiner {
    */
   async #welcome(inviter: JoinRoute): Promise<GroupWelcome> {
     const { groupId } = inviter;
-    // Wait until an earlier leave of this group is complete. It would otherwise sign a goodbye for the new grant, too,
-    // and waste a single-use link key.
+    // If this device has left the group before and is still delivering its goodbye, wait until that is done. Otherwise
+    // the unfinished leave would sign a goodbye for the new grant, too, which would waste a single-use link key.
     if (groupId !== undefined && !(await this.#running.pendingLeaveEnded(groupId, GOODBYE_WAIT_MS)))
       throw goodbyePendingError();
     const isLeaving = this.#directory.pendingLeaves.map(({ group }) => idOfGroup(group));
@@ -89,9 +92,10 @@ export class GroupJoiner {
   }
 
   /**
-   * Asks the inviter again, after this device's grant has failed to arrive. An inviter who learns of its own removal
-   * drops the grants that the remover had not seen, so this one would never come.
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` in that case. After any other outcome the grant may still arrive
+   * Checks that the inviter is still a member, after this device's grant has failed to arrive. If the inviter was
+   * removed by somebody who had not seen that grant, the grant does not count and will never arrive.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if the inviter answers that it is no member. After any other outcome
+   *   the grant may still arrive
    */
   async #expectInviterIsMember(handle: AnyHandle, inviter: JoinRoute): Promise<void> {
     if (handle.shell!.topic.neighbours.length === 0) return;
@@ -187,8 +191,8 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // The group that has the name counts as `written`, which means not empty, also if another of the user's devices is
-    // in it: that device may have written there while this one was offline.
+    // Report the existing group of this name as not empty (`written`) even if it looks empty here, provided that
+    // another of the user's devices is in it. That device may have written there while this one was offline.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 

@@ -153,7 +153,8 @@ export type DirectoryCommand =
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
   /**
-   * Frees the name of a group that was left, and saves the group as a pending leave, until a member has the goodbye.
+   * Frees the local name of a group that this device has left. The group's record stays saved under another key until a
+   * member has received this device's goodbye.
    */
   | { readonly type: 'farewell'; readonly name: string }
   /** Saves this device's goodbyes and last sequence number, in case it returns to the group that it has just left. */
@@ -161,7 +162,10 @@ export type DirectoryCommand =
   | { readonly type: 'farewell-over'; readonly id: string }
   /** Records the id of the data directory in which the node runs. A copy of the directory has another id. */
   | { readonly type: 'folder'; readonly id: string }
-  /** Deletes the invites that release 8aa7245 saved in this agent, which the node's table of invites now has. */
+  /**
+   * Deletes the invites that release 8aa7245 saved in this agent, after they were migrated to the node's table of
+   * invites.
+   */
   | { readonly type: 'moved' };
 
 export interface DirectoryPort {
@@ -206,7 +210,7 @@ function groupsIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, Save
   );
 }
 
-/** The saved pending leaves, the newest first. */
+/** The saved groups that this device has left, and whose members have yet to receive its goodbye, newest first. */
 function pendingLeavesIn(saved: ReadonlyMap<string, unknown>): readonly SavedPendingLeave[] {
   return [...saved.keys()]
     .filter((key) => key.startsWith(PENDING_LEAVE))
@@ -261,7 +265,8 @@ export function directoryAgent(port: DirectoryPort): Agent {
       // Only a device that has already redeemed the invite, and so is recorded among its users, gets the group's
       // credentials.
       if (!invite.by.includes(src)) return refuse('bad-invite');
-      // A link from before an upgrade can bring a node that does not speak the group's version.
+      // Refuse a newcomer that does not speak the group's protocol version. That can happen if the invite link was made
+      // before the group was upgraded.
       if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');
       return port.admit(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },

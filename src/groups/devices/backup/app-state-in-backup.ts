@@ -73,8 +73,8 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
     const isHandled = (dataIn(value) as { readonly delivered?: unknown } | undefined)?.delivered === true;
     if (isHandled) all.push({ id, hops: 0, delivered: true, relayed: false });
   }
-  // Save the CRDT version of each setting in the gossip config. The restored device would treat a setting without a
-  // version as a choice that it had made itself.
+  // Put the version vector of each setting of the gossip config into the backup. Without it, the restored device would
+  // take the setting for one that the user had chosen on that device.
   const versions = versionsOf(choicesIn((key) => dataIn(saved.get(key)), our));
   if (saved.has(CONFIG_PATH)) saved.set(VERSIONS_KEY, encodePayload(versions));
   const seen = new Uint8Array(all.length * SEEN_BYTES);
@@ -109,9 +109,9 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
 }
 
 /**
- * Preserves this node's calls on a logged object when a backup is restored over it. Logged calls are saved in batches,
- * and the backup's batches overwrite the local ones. So each local call that the backup lacks is saved again as a value
- * of its own.
+ * Preserves the calls in a logged object's local log when a backup is restored over that object. The log is saved in
+ * batches of calls, and the backup's batches overwrite the local ones. So each local call that the backup lacks is
+ * saved again, under a database key of its own.
  */
 async function unpackedCalls(
   store: Store,

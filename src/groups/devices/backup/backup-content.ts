@@ -194,12 +194,12 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
 }
 
 /**
- * Builds the address book for a backup, with this device in it. A backup has to be useful in a year, and signed address
- * records last only two days. So friends' addresses are saved as if they had been dialled successfully. Such addresses
- * need no signature, since a dialler checks the peer id anyway.
- * @param members the members of the user's groups. Their addresses are saved in the same way. Otherwise a restored
- *   device that reaches no friend would refuse to dial those in private IP ranges. Only IP addresses that this node
- *   would dial itself are saved like that, since a host name may lead to any private network
+ * Builds the address book for a backup, including this device's own addresses. A backup has to be useful in a year, but
+ * signed address records expire after two days. So friends' addresses are saved as addresses that were dialled
+ * successfully. Those need no signature, since a dialler checks the peer id anyway.
+ * @param members the members of the user's groups. Their addresses are also saved as successfully dialled, because a
+ *   restored device that reaches no friend would otherwise refuse to dial members in private IP ranges. That is done
+ *   only for IP addresses that this node would dial itself, since a host name may resolve to any private network
  * @param reader the device that will use the address book
  */
 export async function readAddressBook(
@@ -220,8 +220,8 @@ export async function readAddressBook(
   const ofFriends = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
-  // `addressesOf` takes extra candidate addresses (hints) as its second argument. Pass none: hints are unsigned, and
-  // have not passed the address book's filter for private addresses.
+  // Look up each member's addresses. The empty list tells `addressesOf` to add no address hints, which are unsigned,
+  // and have not passed the address book's filter for private addresses.
   const ofMembers = members.map(
     (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
   );

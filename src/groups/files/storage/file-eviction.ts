@@ -14,7 +14,10 @@ export interface StoredFile {
   readonly isWhole: boolean;
 }
 
-/** Placeholder senders: for files that this device attached, and for files that no message names. */
+/**
+ * Placeholders for the id of a file's sender. `US` marks files that this device attached, and `SOMEBODY` files that no
+ * message names.
+ */
 export const US: string = 'f'.repeat(64);
 export const SOMEBODY: string = '0'.repeat(64);
 

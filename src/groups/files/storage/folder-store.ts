@@ -67,8 +67,8 @@ const MAX_OPEN = 8;
 /** The size of the sender's id, which precedes the hash list in `<file>.part`. */
 const SENDER_BYTES = 32;
 /**
- * After a read or write that took longer than this, in ms, the next one uses the thread pool. Otherwise a synchronous
- * call is faster (our choice).
+ * Reads and writes are normally synchronous, which is faster. After one that took longer than this, in ms, the next one
+ * uses the thread pool instead (our choice).
  */
 const SLOW_MS = 30;
 /** Only the owner may read and write files, as with `dir`. */
@@ -81,7 +81,7 @@ export function affordedBytes(): Promise<number> {
   return Promise.resolve(2 ** 30);
 }
 
-/** Whether the connection is metered. That is rare for a computer, and Node could not tell. */
+/** Whether the network connection is metered. Always false: Node cannot tell, and it is rare for a computer. */
 export function paysForData(): boolean {
   return false;
 }
@@ -211,8 +211,8 @@ class Folder implements FileStore {
   }
 
   /**
-   * Yields all chunks of a file on disk, including those not yet downloaded, which read as zeros. They share one
-   * buffer, which the next chunk overwrites.
+   * Yields all chunks of a file on disk, including those not yet downloaded, which read as zeros. All chunks are read
+   * into the same buffer, so each is valid only until the next is requested.
    */
   async *#chunksIn(name: string): AsyncGenerator<readonly Uint8Array[]> {
     const buffer = new Uint8Array(CHUNK_BYTES);

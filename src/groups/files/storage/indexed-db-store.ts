@@ -17,7 +17,7 @@ import type { FileSource, FileStore } from './file-store.ts';
 
 export { videoAddress } from '../streaming/video-worker-client.ts';
 
-/** The share of the origin's storage quota that files may take (our choice). */
+/** The share of the browser's storage quota for this site that a group's files may take (our choice). */
 const SHARE = 1 / 4;
 const MOST_BYTES: number = 2 ** 30;
 /**
@@ -25,7 +25,7 @@ const MOST_BYTES: number = 2 ** 30;
  * downloading them.
  */
 const SHOWN_BYTES: number = 32 * 2 ** 20;
-/** The most chunks that are read in one request. */
+/** The most chunks of a file that are read from IndexedDB at a time. */
 const AT_ONCE = 16;
 /** Keys: `about/<file>` for a file's metadata, `<file>!` for its hash list, `<file>#<number>` for a chunk. */
 const ABOUT = 'about/';
@@ -121,7 +121,8 @@ class PageFiles implements FileStore {
   async find(file: string): ReturnType<FileStore['find']> {
     const hashes = await this.#use((db) => db.get(bytesOf(file + LIST)));
     if (hashes === undefined || !file.startsWith(readHex(await hash([hashes]), 0))) return undefined;
-    // IndexedDB writes a value atomically, so the chunks need no verification.
+    // List the file's stored chunks. They need not be hashed again: IndexedDB writes each value atomically, so a crash
+    // cannot have left a chunk half written.
     const keys = await this.#use((db) => db.keys(from(file + CHUNK)).all());
     return { hashes, chunks: keys.map((key) => Number(textOf(key).slice(file.length + CHUNK.length))) };
   }
@@ -155,7 +156,8 @@ class PageFiles implements FileStore {
 
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
-    // The file is readable from now on, before its writes have finished.
+    // Mark the file as complete right away, so that the app can read it while its chunks are still being written to
+    // IndexedDB.
     if (before !== undefined) this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
   }
@@ -213,7 +215,8 @@ class PageFiles implements FileStore {
   async #remove(file: string): Promise<void> {
     for (const known of [this.files, this.#fresh, this.#writing]) known.delete(file);
     await this.#use((db) => db.del(bytesOf(ABOUT + file)));
-    // The separator is part of the prefix, since another file's name may extend this one's by a digit.
+    // Delete the file's hash list and chunks by key prefix. The prefix includes the separator after the content
+    // address, which ends in the file's size: without it, `<hash>-12` would also match the file `<hash>-123`.
     for (const kind of [LIST, CHUNK]) await this.#use((db) => db.clear(from(file + kind)));
   }
 

@@ -40,7 +40,7 @@ interface Found {
 export class Admission {
   readonly #port: AnyMemberLinkPort;
   readonly #changed: (handle: AnyHandle) => Promise<void>;
-  /** When this node last began to wait for the other members of each group. */
+  /** For each group, when this node last began to sync with the other members before admitting a newcomer. */
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
   /**
@@ -140,7 +140,8 @@ export class Admission {
     const statements = redemption(context, key, { device, name }, () => left.shift() ?? new Uint8Array(0));
     if (!statements.every((one) => hasValidSignature([context], one))) return;
     core.bring(statements, []);
-    // If the admission does not count, throw: the core then saves nothing of this event, so the link key stays unused.
+    // If the membership rules have not accepted the newcomer, throw. The core then saves none of the statements, so the
+    // link key is not used up.
     if (!members.mayRead(device)) throw refusalOf('full', found.handle.name);
   }
 }

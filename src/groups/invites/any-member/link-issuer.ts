@@ -28,8 +28,8 @@ interface Maintenance {
   /** When {@link LinkIssuer.maintain} last failed for the group. */
   failedMs: number;
   /**
-   * The group's list of grants when the node's table of invites was last updated from it. The list is a new object
-   * after each change, so the update is skipped while it is still this one.
+   * The group's array of grants at the time when the node's table of invites was last updated from it. Every change of
+   * the grants makes a new array, so the table needs no update while the group still has this one.
    */
   mirrored: unknown;
 }
@@ -167,9 +167,9 @@ export class LinkIssuer {
       core.keepers.run((keeperSync) => keeperSync.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
-    // Wait until the neighbours have the new statements. At this point they have only been sent an anti-entropy
-    // summary, and have requested nothing yet, so `isDelivered` is still true. So wait for it to turn false first, and
-    // then true again.
+    // Wait until the neighbours have the new statements. The flag `isDelivered` says that all data which neighbours
+    // have requested by anti-entropy have arrived. They have not requested these statements yet, so the flag is still
+    // true: wait for it to turn false, and then true again.
     const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),

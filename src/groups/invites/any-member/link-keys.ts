@@ -126,8 +126,9 @@ export function keysUnder(members: MembershipLog, our: PeerId, orBelow: boolean)
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
   const isAbove = (grant: Grant | undefined): boolean =>
     grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
-  // Before group protocol v3, the membership log's own check (`mayRemove`) covers only members, and no link keys.
-  // There, a device may end a key if its person let the key's inviter in, directly or through others.
+  // Whether this device may end a link key. In group protocol v3, the membership log decides that (`mayRemove`). In
+  // earlier versions that check does not cover link keys, so the rule is applied here: this device's user must have
+  // admitted the key's inviter, directly or through others.
   const mayEnd = ({ key, grant }: LinkKey): boolean =>
     members.roles === undefined ? isAbove(grant) : members.mayRemove(key);
   return keysIn(members).filter(

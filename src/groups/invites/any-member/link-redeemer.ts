@@ -29,7 +29,7 @@ import type { KeyGrant } from './link-statements.ts';
  */
 const MAX_ATTEMPTS = 16;
 
-/** A member's answer, of which only `name` and `id` have been checked. */
+/** A member's answer to this device's request to join. Only the group's `name` and `id` in it have been validated. */
 type MemberAnswer = InvitedTo & Partial<Record<keyof Offer | keyof Admitted, unknown>>;
 
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
@@ -43,8 +43,8 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ],
 };
 /**
- * After these refusals the newcomer asks nobody else. A member with a stale membership log might admit the newcomer,
- * but that admission would stop counting.
+ * The refusals that show that the invite link cannot admit this device, so that it asks no further member. A member
+ * with a stale membership log might still admit it, but that admission would stop counting once the logs are merged.
  */
 const FINAL: ReadonlySet<unknown> = new Set([
   'invite-used',
@@ -96,7 +96,8 @@ export class LinkRedeemer implements JoinRoute {
     const { welcome, isUser, member } = await this.#atAnyMember((one) => this.#enterAt(one));
     const invitedBy = this.#part.members.find(({ id }) => id === inviter && id !== member.id);
     this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }) };
-    // The inviter adds this node as a pal when it receives the admission.
+    // Add the inviter as a pal. The inviter, who may be offline, adds this node in turn when it learns of the
+    // admission.
     if (isUser && !this.#part.isGuest) await this.#port.node.pals.meet(inviter);
     return welcome;
   }
@@ -126,9 +127,10 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Filters the grants of link keys that a member offers, and keeps those that the inviter really signed. To join, this
-   * device signs two statements with a link key: its own admission, and the key's goodbye. With a forged grant, a
-   * member could make it sign a second, different goodbye with a key that it has used, which would undo its admission.
+   * Of the grants of link keys that a member offers, keeps those that the inviter really signed. This check is needed
+   * because this device signs the link key's goodbye when it joins, and the goodbye names the key's grant. By offering
+   * a forged grant for a key that this device has already used, a member could make it sign a second, conflicting
+   * goodbye with that key, which would undo its admission.
    */
   #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
     return grants
@@ -138,11 +140,11 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Chooses a link key. If two newcomers use the same key at two members, neither admission counts. So the keys are
-   * partitioned among the members that the invite link names, and a newcomer prefers the share of the member that it
-   * asks. The first key is left to a member other than the inviter: its grant travels in the invite link, so it may be
-   * the only key that such a member knows. A key from an earlier attempt has top priority, since that attempt may have
-   * worked.
+   * Chooses the link key with which this device asks for admission. If two newcomers use the same key at two members,
+   * neither admission counts. So the keys are divided among the members that the invite link names, and a newcomer
+   * prefers the keys of the member that it asks. The first key is assigned to a member other than the inviter: the
+   * invite link itself carries that key's grant, so it may be the only key that such a member knows. A key that this
+   * device chose in an earlier attempt has top priority, since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places: maxUses } = this.#part;

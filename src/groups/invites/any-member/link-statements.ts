@@ -39,7 +39,7 @@ export interface KeyGrant {
 const KEY_NAME = 'link';
 /** The size limit of a link key's grant, in bytes: far more than one needs. Longer statements are not decoded. */
 const MAX_GRANT_BYTES = 1_024;
-/** The most grants that one removal can end in v2. In v3 it ends one. */
+/** The most grants that one removal can end in group protocol v2. In v3, a removal ends only one. */
 const MAX_ENDS = 64;
 
 /**
@@ -96,7 +96,8 @@ export function redemption(
 
 /** The statements by which this device ends the grants of link keys. Devices that a link key has admitted stay. */
 export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
-  // After an upgrade, link keys that were granted under v2 end by statements of v3.
+  // The removals take the form of the group's current protocol version, even for link keys that were granted before an
+  // upgrade from v2 to v3.
   const isV3 = members.roles !== undefined;
   const step = isV3 ? 1 : MAX_ENDS;
   for (let from = 0; from < keys.length; from += step) {
