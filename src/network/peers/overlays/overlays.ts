@@ -198,7 +198,7 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Asks a linked peer that seems to be a member of a topic to become a neighbour in its overlay.
+   * Asks a peer that seems to be a member of a topic to become a neighbour in its overlay, and dials it if needed.
    * @param topic the topic's name on the wire
    */
   memberAt(topic: string, peer: PeerId): void {
