@@ -53,8 +53,8 @@ export class GroupRegistry {
   ): Promise<void> {
     this.#schema = schema;
     this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
-    // A restored backup writes its groups without {@link save}, so raise the database's format version here if one of
-    // them needs that.
+    // Restoring a backup writes its groups without calling {@link save}, which raises the database's format version for
+    // a v3 group. So that check is repeated here, at each start.
     if ([...this.groups.values()].some(this.#needsNewestSchema)) await schema.raiseSchema();
     const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
     if (Object.keys(earlier).length > 0) {

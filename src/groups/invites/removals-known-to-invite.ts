@@ -9,7 +9,10 @@ import type { Expulsion, MembershipLog } from '../membership/membership-log.ts';
 /** How many hex digits of a grant's id an invite saves (our choice: a group has at most some thousand grants). */
 const ID_DIGITS = 8;
 
-/** The value of {@link SavedInvite.expelled} for an invite that is made now. */
+/**
+ * The shortened ids of all grants that another person's removal has ended so far. A new invite saves this list as
+ * {@link SavedInvite.expelled}, so that later removals can be told from those that its maker knew of.
+ */
 export function expelledIn({ expulsions }: MembershipLog): readonly string[] | undefined {
   return expulsions?.map(shortIdOf);
 }
