@@ -52,8 +52,9 @@ export class AnnouncedKeepers {
 
   /**
    * Writes the addresses that these keepers have reported to the group's shared map, so that other members can dial
-   * them. Every friend of a keeper does so, since a member's entries vanish when it leaves: the others would lose the
-   * keeper, and with it the only way to hear from a friend of the keeper who was offline then.
+   * them. Every member who is a friend of the keeper writes its own copy, since a member's map entries vanish when it
+   * leaves the group. With a single copy, the group could lose the keeper's addresses, and with them the messages that
+   * offline members have left at that keeper.
    * @param keepers the user's friends that are keepers for the group
    */
   announce(keepers: readonly PeerId[]): void {

@@ -1,8 +1,8 @@
 /**
  * The format of a chain: a hash-linked log of items. Each is a delta or a whole snapshot, and a snapshot supersedes all
- * items before it. Sans-I/O.
+ * items before it. Sans-I/O. An item's layout:
  *
- *     item  form 1 (0 is a delta, 1 a snapshot) · hash of the previous item 16, zeros if there is none · content
+ *     1 byte, 0 for a delta and 1 for a snapshot · 16 bytes, the previous item's hash or zeros · content
  */
 import { concat } from '../../../base/util/concat.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';

@@ -93,7 +93,8 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     remember: (key, cursor) => saveCursor(key, cursor ?? null),
     forget: (key) => saveCursor(key, undefined),
     accuse: (keeper, what) => {
-      // The keeper may have lost this device's mailbox items, too.
+      // A keeper that has lost uploaded items may also have lost the sealed boxes that this device posted to its
+      // mailboxes, so those are posted again.
       if (what === 'lost') selection.lost(keeper);
       const reason = `a friend who keeps for this group ${REASONS[what]}`;
       port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });

@@ -25,7 +25,10 @@ type ReviewReason = 'neighbours' | 'told';
 
 /** The key prefix of the saved cursor in each chain. A value of `null` means that the chain must be read again. */
 const CURSORS = 'keeper/';
-/** A placeholder keeper id. Its store id seeds a ranking of keepers that is equal at all members. */
+/**
+ * A placeholder keeper id. The store id derived for it depends only on the group key, so it gives all members the same
+ * seed for ranking their friends as candidate keepers.
+ */
 const NOBODY = '0'.repeat(64) as PeerId;
 /** The most friends that are asked to be keepers for a group (our choice). */
 const MAX_ASKED = 16;
@@ -98,8 +101,8 @@ export class KeeperSelection {
   }
 
   /**
-   * Whether the keeper client's code has to be loaded: the group has a use for keepers, and {@link attach} has not been
-   * called.
+   * Whether the lazily imported keeper client has to be loaded now: it is not running yet, and the group has a keeper
+   * to ask, or the app has opened shared data, which members store for each other.
    */
   get needsCode(): boolean {
     return this.#sync === undefined && (this.isAsking || this.#port.shared.size > 0);
@@ -229,8 +232,8 @@ export class KeeperSelection {
   /** Answers a member's mailbox item, if it needs an answer. @param item its content, which must be merged already */
   answer(item: readonly Uint8Array[]): void {
     this.#mail.answer(item);
-    // An empty action flushes the outbox, so the reply to the mailbox item leaves now: the user may close the app
-    // before the next timer tick.
+    // `run` posts the queued sealed boxes after any action, even an empty one. The reply must leave now, since the user
+    // may close the app before the next tick.
     this.run(() => undefined);
   }
 

@@ -1,5 +1,6 @@
 /**
- * The sentence that tells a user whether friends get messages while this device is offline, and what helps. Sans-I/O.
+ * Builds the status line that tells a user whether keepers will deliver their messages and files to friends while this
+ * device is offline. Sans-I/O.
  */
 import type { Group, Keeper } from '../../group-types.ts';
 

@@ -8,7 +8,7 @@ import type { Put, KeeperStoreState } from '../server/wire.ts';
 
 /** The events of a subscription to an encrypted store. */
 export interface KeeperStoreEvents {
-  /** Called for each new link. The store's full state follows. */
+  /** Called each time a link to the keeper is established. The keeper then sends the store's full state. */
   linked(): void;
   receivedState(state: KeeperStoreState): void;
   lost(): void;

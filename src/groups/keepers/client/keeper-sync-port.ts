@@ -6,7 +6,9 @@ import type { RetiredStores } from './retired-stores.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;
-  /** Saves the stores from before a key rotation until they are read. */
+  /**
+   * The persistent list of the group's stores from before a key rotation that this device has yet to read to their end.
+   */
   readonly retired?: RetiredStores;
   /** Whether the keeper is a member of the group. Then its store stays the same across key rotations. */
   isInside(keeper: PeerId): boolean;
@@ -24,7 +26,11 @@ export interface KeeperSyncPort {
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
   /** Hashes an item in the same way as the keeper. */
   hashOf(item: Uint8Array): string;
-  /** Encrypts an item of a replica whose content may have to be erased later. `undefined` for all others. */
+  /**
+   * Encrypts a chain item so that this device can later replace it at the keeper, to erase messages that were taken
+   * back.
+   * @returns `undefined` if the named replica has no erasable content
+   */
   sealErasable?(name: string, item: Uint8Array, upload: Upload): Uint8Array | undefined;
   encode(value: unknown): Uint8Array;
   /** Decodes the decrypted summary of a chain. @returns `undefined` for malformed bytes */
@@ -38,11 +44,18 @@ export interface KeeperSyncPort {
   unfollow(keeper: PeerId, storeId: string): void;
   /** Asks the keeper to make a store read-only for good, as after a key rotation. */
   close(keeper: PeerId, storeId: string): void;
-  /** Requests a chain's encrypted summary. Call `KeeperSync.summarized` with it. */
+  /**
+   * Requests a chain's encrypted summary. The implementation must pass the keeper's answer to `KeeperSync.summarized`.
+   */
   ask(keeper: PeerId, storeId: string, chain: string): void;
-  /** Requests a chain's items with a number above `after`. Call `KeeperSync.item` for each, and then `ended`. */
+  /**
+   * Requests a chain's items with a number above `after`. The implementation must call `KeeperSync.item` for each item
+   * that arrives, and then `KeeperSync.ended`.
+   */
   read(keeper: PeerId, storeId: string, chain: string, after: number): void;
-  /** Uploads an item or a summary. Call `KeeperSync.answered` with the result. */
+  /**
+   * Uploads an item or a summary to a chain. The implementation must pass the keeper's answer to `KeeperSync.answered`.
+   */
   put(keeper: PeerId, put: Put): void;
   /** Saves this device's read position in a chain. `undefined` means that the whole chain must be read again. */
   remember(key: string, cursor: ChainCursor | undefined): void;

@@ -93,8 +93,9 @@ export class KeeperSync {
   readonly #cursors: ChainCursors;
 
   /**
-   * @param first the replicas for which all others wait, since messages of unknown authors would be lost
-   * @param cursors the saved cursors of an earlier run
+   * @param first the replicas of the membership log. They are read before all others, since a message is discarded if
+   *   its author is not yet known as a member
+   * @param cursors this device's saved read positions in the chains
    */
   constructor(
     port: KeeperSyncPort,
@@ -128,7 +129,10 @@ export class KeeperSync {
     );
   }
 
-  /** Whether a member has closed a store that this device takes for current. Then this device lacks a secret. */
+  /**
+   * Whether a member has made read-only the keeper's store that belongs to this device's group key. Members do that
+   * after a key rotation, so it shows that this device lacks the newest epoch secret.
+   */
   get isClosed(): boolean {
     return [...this.#stores.values()].some(({ isClosed, isOld, isInside }) => isClosed && !isOld && !isInside);
   }
@@ -330,8 +334,8 @@ export class KeeperSync {
     const isMore = job.after < number && number < last;
     chain.read = isMore ? [number, job.tip] : [last, tip];
     if (!isMore && (chain.isBroken || job.tip !== tip)) {
-      // Items were missing or altered in this read. The chain is read again after a backoff, when they may be intact,
-      // and counts as read until then.
+      // The keeper's answer had missing or altered items. The whole chain is read again after a backoff, in case the
+      // fault was temporary. Until then, this device proceeds as if it had read the chain to its end.
       if (job.tip !== tip) this.#accuse(store, chain, 'changed', nowMs);
       chain.againMs = nowMs + nextBackoffMs(chain, nowMs);
     } else if (!isMore && chain.againMs === 0) chain.againMs = Infinity;
@@ -447,7 +451,10 @@ export class KeeperSync {
     if (!isInside) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
   }
 
-  /** Tracks a chain for each replica that is wanted in the store, and drops the chains of the others. */
+  /**
+   * Starts tracking a chain for each named replica that is to be synchronised through this store's keeper, and stops
+   * tracking the chains of the other named replicas.
+   */
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
     for (const name of names) {
@@ -478,8 +485,8 @@ export class KeeperSync {
 
   /**
    * Starts the next job of an idle chain: fetching its summary, reading items, or uploading.
-   * @param isDue whether to do so now, as at a tick. By default true for a chain that is marked `isUrgent`, and in a
-   *   store from before a key rotation
+   * @param isDue false if the job may wait for the next tick. By default it may, unless the chain is marked as urgent,
+   *   or its store is from before a key rotation
    */
   #advance(
     store: RemoteStore,
@@ -510,8 +517,9 @@ export class KeeperSync {
   }
 
   /**
-   * Gives an empty chain the final summary of its predecessor from before the key rotation, so that only newer data are
-   * uploaded. That summary is forgotten once the chain has begun: if it is empty again, the keeper has lost its data.
+   * After a key rotation, an empty chain in the new store inherits the final summary of the same replica's chain in the
+   * old store, so that only newer data are uploaded. The inherited summary is discarded once a member has written to
+   * the new chain. If that chain is ever empty again, the keeper has lost its data, and everything must be uploaded.
    */
   #begin(store: RemoteStore, chain: RemoteChain): void {
     if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
@@ -564,30 +572,35 @@ export class KeeperSync {
     this.#port.read(store.keeper, store.sealed.id, chain.sealed.id, after);
   }
 
-  /** For a chain that is fully read: uploads the delta that it lacks, with the summary of the result. */
+  /**
+   * Uploads the data that this device has and a chain lacks, along with the summary that the chain will then have. Call
+   * it only once this device has read the whole chain.
+   */
   #add(store: RemoteStore, chain: RemoteChain, replica: Replica, ours: unknown, nowMs: number): void {
     if (!this.#isForOthers(store, chain)) return markDone(chain);
     const { summary, claimed, isOpen } = chain;
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
-    // After a read with missing or altered items, this device may lack data that the chain has. So its summary must not
-    // replace the chain's until the chain was read again, or has had more than one fault.
+    // After a read with missing or altered items, this device may lack data that the chain has. So it does not
+    // overwrite the chain's summary with its own until it has read the chain again. After a second fault it stops
+    // waiting for an intact read.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
-    // A chain that continues one from before a key rotation needs a first summary even if there is no delta to upload.
-    // Without it, members would take the chain for empty.
+    // A chain in the new store after a key rotation starts from the final summary of the old store's chain. That
+    // summary is uploaded even without a delta, or other members would conclude that the keeper has none of the
+    // replica's data.
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
     if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
-    // Find the part of the delta that this device has never uploaded (`unclaimed`). Usually the chain's summary is
-    // still the one from this device's last upload (`claimed`). Then the whole delta is new, which saves computing a
-    // second delta against `claimed`.
+    // To notice whether the keeper has lost an earlier upload, compute `unclaimed`: the data that this device has never
+    // uploaded. `claimed` is the summary that the chain had after this device's last upload. Usually the chain still
+    // has that summary. Then `unclaimed` equals the delta above, and need not be computed separately.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;
     if (unclaimed.length < bytes.length) {
-      // The chain's summary lacks data that this device has uploaded before: the keeper has lost them or pretends to,
-      // or a member without them wrote the summary. The upload is repeated after a backoff.
+      // The chain's summary omits data that this device has uploaded before. Either the keeper has lost those data or
+      // pretends to, or a member who lacks them has overwritten the summary. The upload is repeated after a backoff.
       chain.claimed = undefined;
       markIncomplete(chain);
       return backOff(chain, nowMs);
@@ -676,8 +689,8 @@ export class KeeperSync {
   }
 
   /**
-   * Reports a faulty keeper, at most once an hour. Missing items are no fault if the keeper has declared their eviction
-   * with `isCut`.
+   * Reports a faulty keeper, at most once an hour. Missing items are no fault if the keeper says in the chain's state
+   * that it has evicted the oldest items.
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);
@@ -687,7 +700,7 @@ export class KeeperSync {
   }
 
   #markOf(chain: RemoteChain, summary: unknown): string {
-    // A replica may return the same summary object as last time. Its keyed hash then need not be computed again.
+    // Computing a summary's keyed hash is skipped if the replica has returned the same summary object as last time.
     if (chain.marked?.summary !== summary)
       chain.marked = { summary, mark: chain.sealed.mark(this.#port.encode(summary)) };
     return chain.marked!.mark;

@@ -125,7 +125,7 @@ export interface RemoteChain {
   read: ChainCursor;
   /** The parts received so far of an incomplete delta. */
   parts: Uint8Array[];
-  /** True if items were missing or altered since this read began. */
+  /** True if the current pass over the chain's items has found one missing, altered or malformed. */
   isBroken: boolean;
   /** When to read the whole chain again after a fault, in ms. 0 during that read, and `Infinity` without a fault. */
   againMs: number;
@@ -283,10 +283,7 @@ export function markDone(chain: RemoteChain, summary: unknown = chain.summary): 
   Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
 }
 
-/**
- * Notes that the chain at the keeper lacks data that this device has, whoever wrote them, and that they cannot be
- * uploaded at the moment.
- */
+/** Notes that the chain at the keeper lacks data that this device has, and that this device cannot upload them now. */
 export function markIncomplete(chain: RemoteChain): void {
   chain.isDone = false;
 }

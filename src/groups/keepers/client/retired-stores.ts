@@ -29,7 +29,7 @@ export class RetiredStores {
     this.#all = (port.saved.get(KEY) as readonly Retired[] | undefined) ?? [];
   }
 
-  /** The unread stores at a keeper, oldest first. */
+  /** A keeper's stores from before key rotations that this device has yet to read to their end, oldest first. */
   at(keeper: PeerId): readonly KeeperStoreKeys[] {
     return this.#all.filter(([at]) => at === keeper).map(([, , key]) => storeWith(key));
   }

@@ -20,7 +20,10 @@ import type { Post } from '../server/wire.ts';
  */
 export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 
-/** The most undecrypted items that are retained from each keeper: as many as one mailbox holds. */
+/**
+ * The most mailbox items from one keeper that are held in memory because no open group could decrypt them: as many as
+ * one mailbox holds.
+ */
 const MAX_UNOPENED = 64;
 
 /**

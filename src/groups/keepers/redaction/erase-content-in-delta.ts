@@ -16,9 +16,9 @@ export function erasableIn(delta: Uint8Array): readonly Entry[] {
 }
 
 /**
- * Overwrites the salt and the content of these messages with zeros. All other bytes keep their offsets, so each part of
- * the delta can be replaced separately. A member that downloads the delta treats such a message as a gap until it has
- * the message's take-back.
+ * Overwrites the content of the messages with these ids with zeros, along with the random salt of the hash by which
+ * each header commits to its content. All other bytes keep their offsets, so each part of the delta can be replaced
+ * separately. A member that downloads the delta treats such a message as a gap until it has the message's take-back.
  */
 export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
   const list = listOf(delta);
@@ -29,7 +29,10 @@ export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array
   return blank.every((one, i) => one === list[i]) ? delta : encodePayload(blank, Infinity);
 }
 
-/** @returns for each element of a delta its message, or `undefined` for an author's id and a message without content */
+/**
+ * Decodes the elements of a delta of the message log, in which each author's id is followed by that author's messages.
+ * @returns for each element, the message if it has erasable content, and otherwise `undefined`
+ */
 function erasable(list: readonly Uint8Array[]): readonly (Entry | undefined)[] {
   let author: Uint8Array = new Uint8Array(0);
   return list.map((one) => {

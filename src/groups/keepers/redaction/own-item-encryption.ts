@@ -36,8 +36,9 @@ export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnI
 }
 
 /**
- * A keyed hash of the plaintext, as in SIV: no two plaintexts share a nonce, and the uploader can recompute the salt
- * instead of storing it.
+ * The salt from which an item's nonce is derived, and which the uploader later reveals to the keeper to prove that the
+ * item is its own. As in SIV, it is a keyed hash of the plaintext: no two plaintexts share a nonce, and the uploader
+ * can recompute the salt instead of storing it.
  */
 function saltOf({ key }: ChainKeys, content: Uint8Array): string {
   const tag = new TextEncoder().encode('hearsay/1 keeper salt\0');

@@ -40,10 +40,12 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
   let { bytes } = stretch;
   for (const parts of stretch.deltas.values()) {
     const isWhole = parts.length === parts[0]!.of;
-    // The rest of this delta may still be uploading.
+    // An incomplete delta at the end of the items read may still be uploading, so the redaction fails for now, and is
+    // tried again later.
     if (!isWhole && job.isCurrent && parts.at(-1)!.number === stretch.last) return { result: 'failed', bytes };
     const before = concat(parts.map((part) => part.bytes));
-    // An evicted or interrupted delta cannot be parsed, so all of its bytes are zeroed.
+    // If parts of the delta are missing, because the keeper evicted them or the upload broke off, the delta cannot be
+    // parsed to find the taken-back messages. So all of its bytes are zeroed.
     const after = isWhole ? blanked(before, new Set(job.ids)) : new Uint8Array(before.length);
     for (const { number, salt, tip, item } of changedIn(parts, after)) {
       const replacement = { shelf: storeId, chain: chain.id, number, salt, item: sealOwn(chain, our, { item, tip }) };
@@ -73,8 +75,8 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
       if (own === undefined || content === undefined) continue;
       const [index = 0, of = 0] = content;
       const first = number - index;
-      // A delta that begins outside this redaction's range of items is skipped. It belongs to another entry of the
-      // upload index, whose own redaction reads all of the delta's items.
+      // A delta can span several chain items. Skip one whose first item is outside the range that this redaction
+      // covers: the redaction of the range in which the delta begins reads all of its items.
       if (first < from || first > job.lastFirst) continue;
       deltas.set(first, [...(deltas.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
     }

@@ -150,7 +150,8 @@ export class Uploads {
   /**
    * Starts the redactions that are due.
    * @param answering the keepers that have a link now
-   * @param isUploading whether an upload to a keeper runs. It may still hold the content, so it finishes first
+   * @param isUploading whether an upload to a keeper is in progress. The upload may contain a taken-back message, so
+   *   redactions at that keeper wait for it to finish
    */
   startDue(answering: readonly PeerId[], isUploading: (keeper: PeerId) => boolean): void {
     for (const key of this.#unindexed.splice(0)) {

@@ -120,7 +120,11 @@ class Keeper {
   #mailboxes = new Mailboxes(MAILBOX_LIMITS);
   /** The paths of the stores that have subscribers, once for each subscriber. */
   readonly #followed: string[] = [];
-  /** Devices that took a mailbox item. They may post an answer, even if the only store that they know has expired. */
+  /**
+   * Devices that have collected an item from their mailbox. They may post to mailboxes, so that they can reply. Any
+   * other sender has to be a friend of the keeper or name an existing store, and the only store that such a device
+   * knows may have expired.
+   */
   readonly #readers = new Set<PeerId>();
   /**
    * True if the database's files may still contain the bytes of deleted or replaced items, also from before a restart.
@@ -156,8 +160,9 @@ class Keeper {
   }
 
   /**
-   * The daily cleanup: deletes expired data, and also removes their bytes from the database's files, since no member
-   * can erase the content of an item that the keeper has dropped.
+   * The daily cleanup: deletes expired data, and purges their bytes from the database's files. Without the purge, a
+   * message that is taken back later could linger in those files, since members can only redact items that the keeper
+   * still serves.
    */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
     // A subscription may last longer than the expiry time, so an open subscription postpones its store's expiry.

@@ -235,7 +235,10 @@ export class KeeperStores {
     return this.#changes;
   }
 
-  /** Deletes a file's store, only for the person who uploaded it. Removed members know the store's id, too. */
+  /**
+   * Deletes the store that holds a shared file, if the requester is a device of the person who uploaded the file.
+   * Knowing the store's id is not enough, since removed members know it, too.
+   */
   release(src: PeerId, id: string): 'not-yours' | readonly KeeperWrite[] {
     const chains = [...(this.#stores.get(id)?.chains.values() ?? [])];
     const isTheirs = ({ name, by }: Chain): boolean =>
@@ -328,14 +331,21 @@ export class KeeperStores {
     else this.#drop(store, chain, oldest);
   }
 
-  /** Evicts a whole file. Its store stays, closed and empty, so that its uploader does not put it again. */
+  /**
+   * Evicts a file that a member has shared, which has a store to itself. The store stays, empty and read-only, so that
+   * the member does not upload the file again.
+   */
   #dropFile(store: KeeperStore): void {
     this.#end(store, store.chains.get(FILE_CHAIN)!);
     store.isClosed = true;
     this.#changes.push(saved(store));
   }
 
-  /** Deletes an empty store or a file, so that many small files cannot lock groups out. @returns whether one went */
+  /**
+   * Makes room under the limit on the number of stores, by deleting an empty store or one that holds a shared file.
+   * Each file takes a store, so many small files could otherwise leave none for a group's messages.
+   * @returns whether a store was deleted
+   */
   #freeStore(): boolean {
     const all = [...this.#stores.values()];
     const most = ofLargestOwner(all, ({ by }) => this.#personOf(by));

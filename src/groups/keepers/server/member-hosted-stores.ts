@@ -54,7 +54,10 @@ export class MemberHostedStores extends KeeperStoreClient {
   }
 }
 
-/** Wraps `peers`, so that requests to this node reach its local agent. */
+/**
+ * Wraps the interface for requests to agents on other nodes, so that a request addressed to this node itself goes to
+ * the local agent that hosts stores for members.
+ */
 function withOwn(our: PeerId, own: OwnAgents, peers: RemoteAgents): RemoteAgents {
   return {
     watch: (peer, topic, path, watcher) => {

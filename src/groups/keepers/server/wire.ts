@@ -27,7 +27,9 @@ export const KEEPER = 'hearsay/keeper';
 export const MEMBERS = 'hearsay/members';
 
 /**
- * The keeper's pokes. They carry a {@link Put}, a store's id, a {@link Post}, and the numbers of read mailbox items.
+ * The marks of pokes to a keeper. `put` uploads to a chain ({@link Put}), `close` makes the store with the given id
+ * read-only, `post` leaves a sealed box in a mailbox ({@link Post}), and `took` deletes the mailbox items with the
+ * given numbers, which their recipient has read.
  */
 export const PUT = 'put';
 export const CLOSE = 'close';
@@ -35,7 +37,10 @@ export const POST = 'post';
 export const TOOK = 'took';
 /** The poke that deletes a file's store, by its id. Only the person who uploaded the file may send it. */
 export const RELEASE = 'release';
-/** The poke with a {@link Replacement}. Keepers of release 9ff840f refuse it as `forbidden`. */
+/**
+ * The poke by which an uploader overwrites one of its items, to erase taken-back content ({@link Replacement}). Keepers
+ * of release 9ff840f refuse it as `forbidden`.
+ */
 export const REPLACE = 'replace';
 /** The poke that deletes a store. Only the node itself may send it. */
 export const DROP = 'drop';
@@ -77,7 +82,10 @@ export interface KeeperStoreState {
   readonly isClosed: boolean;
   /** The state of each chain, by its id. */
   readonly chains: Readonly<Record<string, ChainState>>;
-  /** The display name of the keeper's user, and the keeper's addresses. Friends get both with the first state. */
+  /**
+   * The display name of the keeper's user, and the keeper's addresses. Only friends of the keeper get them, in the
+   * first update of a subscription to a store.
+   */
   readonly name?: unknown;
   readonly addresses?: unknown;
 }
@@ -100,11 +108,17 @@ export interface Put {
   readonly mark: string;
   /** The number of parts of the snapshot that this item completes, or 0 if it completes none. */
   readonly whole: number;
-  /** The id of an existing store. A new store then counts against the quota of the same friend. */
+  /**
+   * The id of an existing store at this keeper. If this upload creates a new store, that store is charged to the
+   * keeper's friend whose quota the existing one counts against.
+   */
   readonly beside?: string | undefined;
 }
 
-/** New bytes for an item, also in a closed store. Only its uploader may send them: see uploader-proof.ts. */
+/**
+ * A request to overwrite a stored item of a chain, which is allowed even if the store is read-only. Only the item's
+ * uploader may send it: see uploader-proof.ts.
+ */
 export interface Replacement {
   readonly shelf: string;
   readonly chain: string;
