@@ -28,8 +28,8 @@ export const AUTHOR_BYTES = 32;
 export const LINK_BYTES = 16;
 export const BODY_AT: number = AUTHOR_BYTES + 64;
 /**
- * The first bytes of CBOR byte strings whose length takes one byte, and two. They identify a v3 message: its header is
- * a byte string, and no other signed body is.
+ * The CBOR initial bytes of a byte string with a one-byte length (0x58) and with a two-byte length (0x59). They
+ * identify a v3 message, whose signed header is a byte string. No other signed value is one.
  */
 const SHORT_HEADER = 0x58;
 const LONG_HEADER = 0x59;
@@ -98,7 +98,10 @@ export function shortHashOfMessage(signed: Uint8Array): string {
   return shortHash(headerOf(signed));
 }
 
-/** Whether a hash link, in hex and of either length, names this message. */
+/**
+ * Whether a link of a hash chain names this message. The link is in hex: a whole SHA-256 in group protocol v3, and its
+ * first half before.
+ */
 export function isLinkTo(link: string, signed: Uint8Array): boolean {
   return link !== '' && primitives().sha256Hex(headerOf(signed)).startsWith(link);
 }
@@ -141,8 +144,8 @@ export function authorOf(bytes: Uint8Array): PeerId {
 }
 
 /**
- * Decodes the body of signed bytes.
- * @returns `undefined` if it is no payload
+ * Decodes the value that follows the author and the signature in signed bytes.
+ * @returns `undefined` if it is not valid canonical CBOR
  */
 export function bodyOf(bytes: Uint8Array): unknown {
   return dataIn(bytes.subarray(BODY_AT));
@@ -263,7 +266,7 @@ export class Keyring {
   }
 
   /**
-   * Decrypts an envelope.
+   * Decrypts an envelope, which consists of a key id, a nonce and the ciphertext.
    * @returns `undefined` for an unknown key or altered bytes
    */
   open(use: EnvelopeUse, bytes: Uint8Array): Uint8Array | undefined {

@@ -75,8 +75,9 @@ export class KeyAccess {
   readonly #overruled: readonly EvaluatedGrant[];
   readonly #grants: readonly EvaluatedGrant[];
   /**
-   * The last bytes of the ids of `add` statements that do not count, such as those of a reused link key. Their devices
-   * may have received the group key, so the next one must exclude them.
+   * The shortened ids (their last bytes) of `add` statements that do not count, such as those signed by a link key that
+   * was used twice. The devices that they name may have received the group key, so the next group key must exclude
+   * those devices.
    */
   readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
@@ -170,7 +171,8 @@ export class KeyAccess {
 }
 
 /**
- * Detects a grant that a node signed without asking its user, while it did not know of a removal of the same device.
+ * Detects a grant that would readmit a removed device by accident: a node signed it without asking its user, and before
+ * it had heard of the removal.
  * @returns the grant paired with that removal, or an empty list
  */
 function overtaken(
@@ -189,9 +191,9 @@ export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
 }
 
 /**
- * The short id by which a `secret` statement excludes from the group key the device of an `add` that does not count. It
- * is the last bytes of the `add`'s id. Ended grants are listed by their first bytes, so those would tell members that
- * the grant was removed, although the `add` may yet count.
+ * The short id by which a `secret` statement excludes a device from the group key when the device's `add` does not
+ * count. It is the last bytes of the `add`'s id. The first bytes cannot be used: listing them tells members that a
+ * removal has ended the grant, whereas this `add` may yet come to count.
  */
 function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);

@@ -27,16 +27,20 @@ interface OutboxEntry {
   readonly atMs: number;
   /** The plaintext of each box. It is encrypted when it is posted, for the devices that are in the group then. */
   readonly parts?: readonly Uint8Array[];
-  /** The only receiver, if the entry answers a request for epoch secrets. Absent if all devices get the boxes. */
+  /**
+   * The only receiver of these sealed boxes, if they answer that device's request for epoch secrets. Absent if all
+   * devices get them.
+   */
   readonly to?: PeerId;
   /**
-   * Sealed boxes that are encrypted already. Only outbox entries that release 9ff840f saved have them, in place of the
-   * plaintext.
+   * Sealed boxes that are encrypted already, each with its receiver. Only release 9ff840f saved queued boxes in this
+   * form. Later releases save the plaintext.
    */
   readonly letters?: readonly (readonly [to: PeerId, sealed: Uint8Array])[];
   readonly at: readonly PeerId[];
   /**
-   * The group's previous store at each keeper. A sender who is no friend of the keeper has to name an existing store.
+   * The id of the group's previous store at each keeper. A keeper accepts a sealed box from a device that is not its
+   * friend if the device names an existing store, and after a key rotation the new store may not exist yet.
    */
   readonly shelves?: readonly (readonly [keeper: PeerId, shelf: string])[];
 }
@@ -56,7 +60,7 @@ export interface KeyDistributionPort {
 export interface ReachableKeepers {
   /** The keepers that have the group's current store. */
   readonly keeping: readonly PeerId[];
-  /** All reachable keepers, including those that have nothing in the current store yet. */
+  /** All reachable keepers, including those that store nothing under the current group key yet. */
   readonly answering: readonly PeerId[];
   /**
    * Whether a member has closed the keeper store of this device's group key, which shows that the member has a newer
@@ -65,14 +69,20 @@ export interface ReachableKeepers {
   readonly isClosed: boolean;
 }
 
-/** The storage keys under which a device saves its outbox, and the time at which a keeper last answered. */
+/**
+ * The storage keys under which a device saves its outbox (the sealed boxes that it posts to keepers), and the time at
+ * which a keeper last answered.
+ */
 const OUTBOX_KEY = 'keeper-mail';
 const LAST_ANSWER_KEY = 'keeper-heard';
-/** The most outbox entries that go to all devices: more than arise in a month (our choice). */
+/**
+ * How many sets of sealed boxes addressed to all devices, such as one for each key rotation, this device retains for
+ * posting to keepers (our choice: more than arise in a month).
+ */
 const MAX_BROADCASTS = 8;
 /**
- * The most answers to requests for epoch secrets in the outbox, one for each device (our choice). A device whose answer
- * was dropped asks again.
+ * The most answers to requests for epoch secrets that this device retains for posting to keepers, one for each
+ * requesting device (our choice). A device whose answer was dropped asks again.
  */
 const MAX_ANSWERS = 32;
 const DAY_MS: number = 24 * 60 * 60 * 1000;
@@ -108,13 +118,14 @@ export class MailboxKeyDistribution {
    */
   readonly #stores = new Map<PeerId, { readonly id: string; readonly isSeen: boolean }>();
   /**
-   * When to ask for the epoch secrets because a member has closed the current keeper store, in ms since 1970.
-   * `Infinity` once this device has asked.
+   * When to ask members for the epoch secrets, in ms since 1970. It is set when a member has made the group's store at
+   * a keeper read-only, which reveals a key rotation that this device has missed. `Infinity` once this device has
+   * asked.
    */
   #askMs: number | undefined;
   /**
-   * The devices that were sent the current set of epoch secrets without asking for it. Each gets it only once, or two
-   * devices with different secrets would answer each other for ever.
+   * The devices that were sent the current set of epoch secrets because a sealed box of theirs lacked one. Each gets
+   * the set only once. Otherwise two devices with different secrets would reply to each other's boxes for ever.
    */
   #answered = { secrets: '', devices: new Set<PeerId>() };
   readonly #backoffs = new Map<PeerId, { readonly refusals: number; readonly sinceMs: number }>();
@@ -126,7 +137,7 @@ export class MailboxKeyDistribution {
     this.#lastAnswerMs = (saved.get(LAST_ANSWER_KEY) as number | undefined) ?? (hadKeepers ? -Infinity : Infinity);
   }
 
-  /** Whether the outbox has a box that has not been posted to that keeper. */
+  /** Whether this device has queued a sealed box that it has yet to post to that keeper. */
   isWaiting(keeper: PeerId): boolean {
     return this.#outbox.some(({ at }) => !at.includes(keeper));
   }
@@ -191,8 +202,8 @@ export class MailboxKeyDistribution {
   }
 
   /**
-   * Marks the outbox to be posted to a keeper again, with back-off, after the keeper refused a box, disconnected before
-   * it got one, or lost its data.
+   * Marks all of this device's queued sealed boxes to be posted to a keeper again, with back-off, after the keeper
+   * refused a box, disconnected before it got one, or lost its data.
    */
   postFailed(keeper: PeerId): void {
     if (!this.#outbox.some(({ at }) => at.includes(keeper))) return;
@@ -235,8 +246,8 @@ export class MailboxKeyDistribution {
     const isReplaced = (entry: OutboxEntry): boolean =>
       to === undefined ? secrets.length > 0 && (entry.to !== undefined || !isRecent(entry)) : entry.to === to;
     const next: OutboxEntry = { atMs: nowMs, parts, ...(to !== undefined && { to }), at: [], shelves: [...stores] };
-    // A request for secrets has the same content each time, and its repetitions must not push the secrets out of the
-    // outbox.
+    // A new entry replaces an identical one in the bounded queue of sealed boxes to post. Otherwise repeated requests
+    // for secrets, which are all alike, would evict the boxes that carry secrets.
     const isSame = (entry: OutboxEntry): boolean => entry.to === to && hashOf(entry.parts ?? []) === hashOf(parts);
     const all = [...this.#outbox.filter((entry) => !isReplaced(entry) && !isSame(entry)), next];
     const kept = new Set([
@@ -256,7 +267,8 @@ export class MailboxKeyDistribution {
     const outbox = this.#outbox.map((one) => {
       const before = known?.isSeen === true ? known.id : new Map(one.shelves).get(keeper);
       const store = hasStore ? ring.storeAtKeeper(keeper)?.id : before;
-      // Without a known store, nobody has asked this friend to be a keeper for the group.
+      // Skip boxes that this keeper has already. Also skip a friend at whom the group has no known store: nobody has
+      // asked that friend to be a keeper for the group.
       if (one.at.includes(keeper) || store === undefined) return one;
       for (const [to, bytes] of one.letters ?? [])
         if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf: store });

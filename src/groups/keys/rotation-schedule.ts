@@ -10,7 +10,10 @@ import { mix32 } from '../../base/random.ts';
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 const MONTH_MS: number = 30 * DAY_MS;
-/** How long a device lacks an epoch secret before it rotates, in ms (our choice: a holder sends it within seconds). */
+/**
+ * How long a device waits for a missing epoch secret before it rotates the group key itself, in ms (our choice: a
+ * member who has the secret sends it within seconds).
+ */
 const LACKING_MS: number = 10 * 60 * 1000;
 
 /** The hashes of the current epoch secrets, and when this device first saw them. */
@@ -33,15 +36,15 @@ export class RotationSchedule {
    */
   observe(secrets: string, nowMs: number): EpochStart | undefined {
     const [before, sinceMs] = this.#since;
-    // If the clock was set back, the saved time lies in the future, so the month until the next key rotation starts
-    // again.
+    // The group key rotates a month after its epoch began. If the clock was set back, the saved start of the epoch lies
+    // in the future, and is reset to now.
     if (secrets === before && nowMs >= sinceMs) return undefined;
     this.#since = [secrets, nowMs];
     return this.#since;
   }
 
   /**
-   * Whether this device should rotate now.
+   * Whether this device should rotate the group key now.
    * @param hasAll whether it has all current epoch secrets
    * @param isCaughtUp whether it has caught up with a neighbour or a keeper
    */
