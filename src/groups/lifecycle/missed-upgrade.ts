@@ -19,7 +19,10 @@ const UNREACHABLE =
 const OUTDATED =
   'a device of this person is online and does not follow the upgrade of the group, so it needs an update of hearsay. Until then it must remove no person or device: that would revoke all their messages, invites and changes of roles since the upgrade';
 
-/** Emits `not-upgraded` once for each person concerned, until the group closes or is upgraded again. */
+/**
+ * Emits the warning `not-upgraded` once for each person with a device that has not followed the group's protocol
+ * upgrade. It stops when the group closes or is upgraded again.
+ */
 export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
   const shell = handle.shell!;
   const reported = new Set<PeerId>();

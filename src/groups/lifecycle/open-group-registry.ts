@@ -71,7 +71,8 @@ export class OpenGroupRegistry {
     opened.then(
       (found) => {
         entry.handle = found;
-        // The group may have begun to close before it was registered.
+        // If the group began to close before its handle was known here, the registry's entry is not marked as closing
+        // yet. Mark it now.
         const closing = this.#closing.get(found);
         if (closing !== undefined) this.closes(found, closing);
       },

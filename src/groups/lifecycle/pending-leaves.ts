@@ -91,8 +91,8 @@ export class PendingLeaves {
         firstValueFrom(merge(giveUp$, goodbyeDelivered$(shell, clock).pipe(filter((taker) => takers.includes(taker)))));
       let end = await endOf('member', 'keeper');
       if (end === 'keeper') {
-        // A keeper has everything, so delete the messages. Members may never ask that keeper, so go on offering the
-        // goodbye until a member has it.
+        // A keeper has this device's goodbye and all its messages, so the local messages can be deleted. Members may
+        // never ask that keeper, so go on offering the goodbye until a member has it.
         await shell.command((core) => core.setRetention({ messages: 0, bytes: 0 }));
         end = await endOf('member');
       }

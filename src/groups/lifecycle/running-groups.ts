@@ -206,8 +206,9 @@ export class RunningGroups {
    * that opening prunes no messages that the app may want.
    */
   async openForFriends(name: string): Promise<AnyHandle> {
-    // Wait for a running close, and check that the group still exists before registering its name. If the group was
-    // left, an attempt that is bound to fail would block the name, under which the app may be creating a new group.
+    // If the group is closing, wait for that, and then check that it still exists: the user may have left it. Trying to
+    // open a deleted group would occupy its name in the registry until the attempt fails, while the app may be creating
+    // a new group of that name.
     const closed = this.#open.closed(name);
     if (closed !== undefined) await closed;
     if (!this.#directory.groups.has(name)) throw noGroupError(name);
@@ -247,8 +248,8 @@ export class RunningGroups {
       await loadEnding();
       const handle = await this.openForFriends(name);
       const group = due();
-      // Do not upgrade a group that is being left, since its goodbye is in the current topic. One that is closing
-      // upgrades at its next start.
+      // Do not upgrade a group that this device is leaving: an upgrade moves to a new topic, and the goodbye has to be
+      // delivered in the current one. A group that is merely closing upgrades at its next start.
       if (group === undefined || handle.isEnding) return;
       (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.retention)).release();
     }
@@ -268,7 +269,8 @@ export class RunningGroups {
         return await this.#follow(handle, keep);
       } catch (error) {
         handle.release();
-        // Restore the group's previous saved record, so that nothing has changed and the invite link is still good.
+        // The replacement group failed to start. Restore the record that was saved under this name before, so that
+        // nothing has changed, and the user can try the invite link again.
         await this.#directory.save(name, old).catch(() => undefined);
         if (early !== undefined) void this.#open.set(name, Promise.resolve(early), early);
         throw error;

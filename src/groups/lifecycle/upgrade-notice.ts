@@ -6,8 +6,8 @@ import { bodyOf } from '../keys/group-crypto.ts';
 export const UPGRADE_TEXT = 'This group has moved. Update hearsay.';
 
 /**
- * The message that accompanies the statement that upgrades a v2 group, for releases that lack v3. It has no effect
- * itself. No app can set an `origin`, so no app can send this message.
+ * The chat message that is sent along with the statement that upgrades a v2 group, to tell users of releases without v3
+ * to update. It has no effect on the protocol. Apps cannot set the field `origin`, so they cannot forge this message.
  */
 export const UPGRADE_NOTICE: MessageFields = { data: UPGRADE_TEXT, origin: 'upgrade' };
 
