@@ -110,9 +110,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A device that was admitted several times may have been removed once and have left another time, and the later
-    // event decides. A goodbye was the later one if the device knew all its grants when it signed: the goodbye either
-    // ends them all, or counts all the others as ended already (`knew`).
+    // A device that was admitted several times may have been removed once and have left another time. The later event
+    // decides. A goodbye was the later event if the device knew of all its grants when it signed. That is so if the
+    // goodbye ends all the grants, or if it ends one and its field `knew`, the number of grants that had ended before,
+    // accounts for the rest.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -256,8 +257,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
           // If two devices of one person remove each other, the one that was admitted first wins, provided that it has
-          // signed a statement that the other's removal would invalidate. So the receiver needs one such statement to
-          // find the same winner.
+          // signed a statement that the other's removal would invalidate. So one such statement is included among the
+          // dependencies, for the peer that gets them to find the same winner.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }
@@ -291,8 +292,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 
   protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
     const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
-    // Any member can sign a grant that claims a device as one of its own. So a device signs under such a grant without
-    // having confirmed it (with an `agree` statement) only if it has no other grant.
+    // Any member can sign a grant that claims another's device as its own. So a device prefers to sign under a grant
+    // that is no claim, or one that it has confirmed with an `agree` statement. An unconfirmed claim is the last
+    // resort.
     return open.find((grant) => grant.home !== undefined || !this.#isClaimed(grant)) ?? open[0];
   }
 

@@ -27,8 +27,8 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   return [...people].map(([id, { isIn, devices }]) => {
     const reassigned = devices.map((device) => log.members.get(device)!).filter(({ former }) => former);
     const inside = devices.filter(isActive);
-    // A device that joined as a separate person, and was later claimed by this one, keeps its role. So the person shows
-    // with the highest role of their devices.
+    // A device that joined as a separate person, and was later claimed by another person, keeps its role. So one
+    // person's devices can have different roles, and the highest is reported.
     const roles = inside.map((device) => log.roles?.roleOf(device));
     const role = RANKS.find((one) => roles.includes(one));
     return { id, name: log.nameOf(id), isIn, role, devices, inside, reassigned };
@@ -37,7 +37,8 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
 
 /**
  * Maps each device that a person claims as their own, and that has signed neither an `agree` nor a profile, to that
- * person. A device with a profile decides for itself, so nobody can claim the messages of another.
+ * person. A device that has signed a profile is left out. Otherwise a member could pass off the messages of another as
+ * their own, by claiming that member's device.
  */
 function claimedIn(log: MembershipLog): ReadonlyMap<PeerId, PeerId> {
   const { grants } = log;

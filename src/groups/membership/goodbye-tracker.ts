@@ -28,8 +28,8 @@ export class GoodbyeTracker {
   }
 
   /**
-   * Whether a keeper has all of this device's data. A keeper that was once a member is disregarded: devices that have
-   * not learned of its departure would not fetch the goodbye from its keeper store.
+   * Whether a keeper has all of this device's data. A keeper that was once a member is disregarded: devices that still
+   * take it for a member do not use it as a keeper, and so would not fetch the goodbye from it.
    */
   get isAtKeeper(): boolean {
     return this.keepers.some(({ id, hasAll }) => hasAll && !this.#members.members.has(id));

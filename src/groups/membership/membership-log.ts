@@ -45,7 +45,10 @@ export interface Member {
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
-/** The end of a grant by another person's removal. A grant that its own person has ended has none. */
+/**
+ * A record that a device was removed by another person. There is none if the device left, or if another device of the
+ * same person removed it.
+ */
 export interface Expulsion {
   /** The id of the grant. */
   readonly grant: string;
@@ -155,7 +158,10 @@ export interface MembershipLog {
   mayRemove(device: PeerId): boolean;
   /** How many more removals this device's quota allows it to sign, including the goodbye by which it would leave. */
   readonly removalsLeft: number;
-  /** Whether a neighbour is no member as far as this device knows, and so gets nothing but {@link proofFor}. */
+  /**
+   * Whether a neighbour is no member as far as this device knows, and so gets only the statements that prove that it is
+   * out, or that this device is in ({@link proofFor}).
+   */
   isOutside(peer: PeerId): boolean;
   /**
    * The signed statements that a non-member may get, by id: those that prove that the peer is no member, or else that
@@ -178,9 +184,10 @@ export interface MembershipLog {
   readonly profileProof: readonly Uint8Array[];
 
   /**
-   * The stored statements, by id.
-   * @param isExtended selects the replica `more` in place of `roll`. In group protocol v1, `more` has the statements
-   *   that release 8aa7245 cannot read, and in an upgraded group all statements of v1
+   * The stored statements, by id. Anti-entropy carries them in two replicas: `roll`, the main one, and `more`. In group
+   * protocol v1, `more` has the statements that release 8aa7245 cannot read. In an upgraded group, it has all
+   * statements of v1.
+   * @param isExtended true for the statements of `more`, and false for those of `roll`
    */
   signed(isExtended: boolean): ReadonlyMap<string, Uint8Array>;
   /** The id of a signed statement. */

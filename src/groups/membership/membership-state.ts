@@ -8,8 +8,8 @@ export interface EvaluatedGrant {
   readonly device: PeerId;
   readonly isKey: boolean;
   /**
-   * The seniority within a person: the Lamport timestamp (`count`) of the `add`, or 0 for a person's first grant. The
-   * lowest marks the person's most senior device.
+   * Ranks the devices of one person by when they were admitted, the earliest lowest: the Lamport timestamp of this
+   * grant's `add`, or 0 for the person's first grant.
    */
   readonly since: number;
   /** The parent: the grant under which this one was signed. */

@@ -267,8 +267,9 @@ export class MembershipWriter {
       });
     // A concurrent change has undone a removal. This call signs that removal again, if this device has the authority.
     this.introduce();
-    // Perhaps only this device saw the undone removal while it still counted. The `secret` statement of a key rotation
-    // lists the removed grant, and so records the removal on disk and for the other members.
+    // This device may be the only one that saw the removal count before a concurrent change undid it. So it rotates the
+    // group key: the rotation's `secret` statement lists the removed grant, which records the removal on disk and tells
+    // the other members.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 

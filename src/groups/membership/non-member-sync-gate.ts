@@ -105,8 +105,8 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Stops the retries for a neighbour whose link has ended. The neighbour gets the proof of its removal on its next
-   * link.
+   * Stops offering a removed neighbour the proof of its removal, because its link has ended. The offer is made again on
+   * its next link.
    */
   left(peer: PeerId): void {
     this.#unaware.delete(peer);
@@ -121,7 +121,8 @@ export class NonMemberSyncGate {
     const isLeaving = this.#leaving.has(from);
     if (message.type === 'give') return isLeaving || message.name === MEMBERSHIP_REPLICA ? message : undefined;
     if (message.type === 'want' && message.name === MEMBERSHIP_REPLICA) return this.#sendProof(from);
-    // A newcomer whose grant has not arrived asks again if it gets no answer.
+    // Ignore the `want` of a peer that has never been a member. If it is a newcomer whose grant has not arrived here
+    // yet, it will ask again.
     if (message.type === 'want' && message.name !== '') return this.#members.members.has(from) ? message : undefined;
     if (message.type === 'want') this.#offerProof(from);
     else if (isLeaving) return message;

@@ -276,14 +276,15 @@ export class RemoveAndLeaveOperations {
   async #deliverGoodbye(): Promise<boolean> {
     const [group, { our }] = [this.#group, this.#port];
     const { members } = group.shell!;
-    // Nobody can readmit this device to a group that never had another one.
+    // If this was the only device that the group ever had, nobody needs its goodbye, and nobody can readmit it, so
+    // there is nothing to deliver or to save.
     if (group.people.length === 0 && members.members.size === 1) return true;
     // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
-      // The removal may have deleted this device's last messages, and members may have seen their sequence numbers. So
-      // the last number is saved, lest the device reuse one if it is readmitted. The group's creator saves the number
-      // even if no message was deleted. A creator counts as a member even with an empty membership log, so on its
-      // return it could write before it has learned its last number from members.
+      // Save this device's last sequence number, so that it reuses none if it is readmitted. That is needed if the
+      // removal has invalidated its last messages, whose numbers members may have seen. It is always needed for the
+      // group's creator, which counts as a member even with an empty membership log, and so could write on its return
+      // before members have told it its last number.
       await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
       return true;
     }
@@ -296,8 +297,8 @@ export class RemoveAndLeaveOperations {
 
   /**
    * Saves this device's goodbyes and last sequence number, in case it is readmitted.
-   * @param known the highest sequence number of this device that members retain, and from which it can resume on its
-   *   return. Nothing is saved unless this device has used a higher one
+   * @param known the sequence number up to which members can tell this device of its own messages on its return. If the
+   *   device has used no higher number, nothing needs saving
    */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;

@@ -9,13 +9,16 @@ export const CREATION = 'creation';
 
 /** The fields that every statement has. */
 interface Origin {
-  /** The id of the grant under which the author signs, or {@link CREATION}. */
+  /** The id of the grant under which the author signs. The creator's grant has the fixed id {@link CREATION}. */
   readonly place: string;
   /** A Lamport timestamp within one person: one more than the highest that the author's person has used. */
   readonly count: number;
 }
 
-/** Admits a device. With `isOwn`, it joins the author's person once it agrees. Otherwise it is a new person. */
+/**
+ * Admits a device. If `isOwn` is true, the author claims the device as another of their own, which takes effect once
+ * the device signs an `agree`. Otherwise the device joins as a new person.
+ */
 export interface Add extends Origin {
   readonly type: 'add';
   readonly device: PeerId;
@@ -43,8 +46,8 @@ export interface Removal extends Origin {
   /** The sequence number of the removed device's last message that still counts. */
   readonly upTo: number;
   /**
-   * The last message that still counts of each removed device, in place of `upTo`. Set in an `expel` statement of v3,
-   * which ends all grants of a person.
+   * For each removed device, the sequence number of its last message that still counts. It is set only in an `expel`
+   * statement of v3, which removes all devices of a person, so that the single number in `upTo` does not suffice.
    */
   readonly last?: Positions;
   /**
@@ -168,8 +171,9 @@ export const MAX_PER_GRANT = 128;
 /** The most earlier `secret` statements that one key rotation can replace: two for each of 256 devices. */
 export const MAX_REPLACED = 512;
 /**
- * In v2: the most statements of each type that count under one grant. Of `profile`, `secret` and unknown types the
- * newest stay, and their quotas leave room for older ones that a removal of the device has declared still valid.
+ * In v2: the most statements of each type that count under one grant. If a device signs too many of `profile`, `secret`
+ * or an unknown type, the newest count. Those quotas are above 1 so that older statements, which a removal of the
+ * device has listed as still valid, can count as well.
  */
 export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   add: MAX_PER_GRANT,

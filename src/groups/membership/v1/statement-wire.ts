@@ -44,8 +44,8 @@ const unknown = z.pipe(
 );
 
 /**
- * The maximum size of a signed statement in bytes, unknown fields included: for the {@link GRANT_TYPES}, and for all
- * other types.
+ * The maximum size of a signed statement in bytes, unknown fields included: 64 KiB for `add`, `remove` and `profile`,
+ * and 4 KiB for all other types.
  */
 const MAX_STATEMENT_BYTES: number = 64 * 1_024;
 const MAX_OTHER_BYTES = 4_096;

@@ -39,8 +39,9 @@ function* entryOf(
   yield { ...add, statement: { type: 'add', place: up.add, count, device, isOwn, name } };
   const agreement = roster.lastOf(device, 'profile');
   if (!isOwn || agreement === undefined) return;
-  // The device's v1 profile stands in for the `agree`. A device with two grants needs two of those and has only one
-  // profile, so the id of the `agree` is derived from the grant's id.
+  // v1 has no `agree` statement, so one is synthesised from the device's profile. A device with two grants needs an
+  // `agree` for each, but has only one profile. So the new statement's id is derived from the grant's id, and not from
+  // the profile's.
   const { signed } = agreement;
   yield {
     id: `${id.slice(16)}${id.slice(0, 16)}`,

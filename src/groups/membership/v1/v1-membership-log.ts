@@ -62,7 +62,10 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return this.lastOf(device, 'profile') !== undefined;
   }
 
-  /** Always false: in v1 a device joins a person only by signing a profile, so a spare key cannot be recognised. */
+  /**
+   * Always false. A backup's spare key is recognised as a person's device that has signed no profile, but in v1 a
+   * device cannot belong to a person without signing one.
+   */
   isSpare(): boolean {
     return false;
   }
@@ -118,7 +121,8 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
   }
 
   *revoke(): Iterable<V1Statement> {
-    // Yields nothing: group protocol v1 drops a removal whose grant is unknown.
+    // Yields nothing: group protocol v1 cannot revoke a grant that exists only in a backup file, since it drops a
+    // removal whose grant is not in the membership log.
   }
 
   *rotateKey(): Iterable<V1Statement> {

@@ -14,7 +14,10 @@ import { v1NameOf } from '../../../marks/v1-display-names.ts';
 import type { Member } from '../membership-log.ts';
 
 export type V1Statement =
-  /** Admits a device. With `isOwn`, it joins the author's person if it agrees. Otherwise it is a new person. */
+  /**
+   * Admits a device. If `isOwn` is true, the author claims the device as another of their own, which takes effect if
+   * the device's profile names the same person. Otherwise the device joins as a new person.
+   */
   | {
       readonly type: 'add';
       readonly device: PeerId;
@@ -188,12 +191,15 @@ export class V1Roster {
     return this.#all<S>(type).filter(({ by }) => this.#members.get(by)?.person === person);
   }
 
-  /** The time of the newest statement of that type by the person's devices, or 0. */
+  /**
+   * The time of the newest `profile` or `name` statement, as `type` selects, by any device of the person. 0 if there is
+   * none.
+   */
   newestAt(person: PeerId, type: 'profile' | 'name'): number {
     return Math.max(0, ...this.#signedBy<Profile | Name>(person, type).map(({ statement }) => statement.at));
   }
 
-  /** The device's newest statement of that type. */
+  /** The device's newest `profile` or `name` statement, as `type` selects. */
   lastOf(device: PeerId, type: 'profile' | 'name'): SignedV1Statement<Profile | Name> | undefined {
     return this.#all<Profile | Name>(type)
       .filter(({ by }) => by === device)

@@ -30,8 +30,9 @@ const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
 const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === BOX_KEY_BYTES));
 
-// The optional fields `knew` and `out` only affect who gets the group key, and are ignored if malformed. Releases that
-// do not know them count the statement whatever they hold, and all releases must agree on the members.
+// The optional fields `knew` and `out` only affect who gets the group key. A malformed value in them is ignored, and
+// does not invalidate the statement: releases that do not know these fields accept the statement anyway, and all
+// releases must agree on the members.
 const known = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('add'),

@@ -65,7 +65,10 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     return isChanged;
   }
 
-  /** Merges v1 statements, except those that a v2 removal does not keep: a removed device can still sign under v1. */
+  /**
+   * Merges v1 statements. If a v2 removal has removed a statement's author, the statement is dropped unless that
+   * removal lists it as still valid. Otherwise a removed device could go on acting by signing in the v1 format.
+   */
   #mergeV1(statements: readonly SignedV1Statement[]): boolean {
     const before = this.#v1.statements;
     const lasting = before.filter((one) => !this.roster.isTooLate(one));

@@ -115,9 +115,9 @@ export class V2Roster extends BaseRoster {
    */
   removal(by: PeerId, device: PeerId, upTo: number, unseen: readonly string[] = []): Removal {
     const ends = this.state.grants.filter((grant) => grant.device === device).map(({ add }) => add);
-    // The removal lists the device's statements that stay valid. The list omits the grants of its unused link keys, so
-    // that they end with the device. It also omits the device's own removal of the signer, since the device may be
-    // stolen.
+    // A removal lists those statements of the removed device that stay valid. Two kinds are left off the list: the
+    // grants of its unused link keys, so that its invite links stop working, and any removal that it has signed against
+    // the device that now removes it, since it may be stolen.
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
@@ -175,7 +175,8 @@ export class V2Roster extends BaseRoster {
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
-    // The current secrets come first, since the list may be cut at its limit.
+    // The list of statements that the new one replaces is truncated at a limit, so those of the current secrets go
+    // ahead of the ones that were replaced before.
     const replaces = [...new Set([...this.#v1.secrets, ...ids])].slice(0, MAX_REPLACED);
     const grant = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
     const out = this.access.outFor(grant);
@@ -188,8 +189,9 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * A grant of the device with quota left for a `secret` statement. Those `secret` statements that a removal of the
-   * device lists as still valid use up the quota, even if that removal does not count.
+   * A grant under which the device can still sign a `secret` statement that counts. Only a few count for each grant,
+   * and a new one normally displaces the oldest. It cannot displace those that a removal of the device lists as still
+   * valid, even if that removal does not count.
    */
   #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
     const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {

@@ -18,9 +18,9 @@ type Draft =
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
 
 /**
- * Completes a draft charter or succession with the admins and the invite policy of `terms`. So that the new roles are
- * not retroactive, it lists in `keeps` the statements that must go on counting, and in `voids` those that must not
- * begin to count.
+ * Completes a draft charter or succession with the given admins and invite policy. So that the new roles are not
+ * retroactive, it lists in `keeps` the statements that must go on counting, and in `voids` those that must not begin to
+ * count.
  */
 export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
   const { tree, counted, authority } = state;
@@ -51,9 +51,9 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
     ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);
-  // An earlier charter or succession may also have protected a statement from a removal of its author, by listing it as
-  // valid (`keeps`). The draft must do the same. Each round evaluates the draft on trial, and adds the statements that
-  // would stop counting to its list.
+  // A statement may count only because an earlier charter or succession lists it as valid (`keeps`), although its
+  // author was removed. The charter or succession that is being drafted must list it, too. So each round evaluates the
+  // membership log with the draft added, and extends the draft's list by the statements that would stop counting.
   for (;;) {
     const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
     const unsigned = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };

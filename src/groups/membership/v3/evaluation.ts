@@ -117,7 +117,10 @@ export class V3State implements MembershipState {
     });
   }
 
-  /** Whether this grant makes its device's message with that number count. */
+  /**
+   * Whether the message with this sequence number, by the grant's device, counts under this grant: the grant counts, no
+   * removal has cut the message off, and the device did not write it as a reader.
+   */
   admits(grant: GrantNode, number: number): boolean {
     if (!this.exists(grant) || grant.isKey) return false;
     const isBeyond = ({ statement }: SignedStatement<Removal>): boolean => number > lastOf(statement, grant.device);
@@ -236,9 +239,9 @@ export class V3State implements MembershipState {
 
   #listProposals(): readonly SignedStatement<Succession>[] {
     const { tree, counted, pinned, voids } = this;
-    // An owner's succession stops counting if the device that signed it is removed concurrently. Members may have
-    // accepted it by then, and recorded that in their profiles. So a succession that a profile names is a proposal,
-    // too.
+    // A succession is offered to the user as a proposal if it counts, or if a member's profile names it. The second
+    // case arises when the device that signed the succession was removed concurrently: the succession stops counting,
+    // but some members have already accepted the new owner.
     const backed = [...counted.values()].flatMap((one) => {
       const { id, statement } = one;
       const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;

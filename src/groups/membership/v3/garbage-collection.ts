@@ -38,8 +38,9 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
     return found;
   };
   const adds = own.filter(({ statement }) => statement.type === 'add');
-  // Members refuse an invite link's unused keys once somebody who used the link is removed. So the grants of the link's
-  // users are exempt from garbage collection while the link has unused keys.
+  // Members refuse the unused keys of an invite link once somebody who joined by that link is removed. They can only
+  // tell that from the grants of the link's used keys, so those are exempt from garbage collection while the link has
+  // unused keys.
   const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
@@ -48,8 +49,8 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
   // A restriction, which makes a person a reader, lists that person's `add` statements that stay valid. Garbage
-  // collection retains the removals of those grants. Otherwise the reader could undo its own garbage collection, and
-  // the grants would return without their removals.
+  // collection retains the removals that ended those grants. Otherwise the reader could later undo its garbage
+  // collection, which would revive the listed `add` statements but not their removals, and so readmit removed devices.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
   );

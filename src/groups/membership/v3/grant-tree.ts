@@ -7,7 +7,7 @@ import { byAge, CREATION } from '../statement-types.ts';
 import type { Add, Removal, SignedStatement } from '../statement-types.ts';
 
 export class GrantNode {
-  /** The id of the grant's `add`, or {@link CREATION}. */
+  /** The id of the grant's `add` statement. The creator's grant has no `add`, and has the fixed id {@link CREATION}. */
   readonly id: string;
   readonly device: PeerId;
   readonly add: SignedStatement<Add> | undefined;

@@ -18,8 +18,9 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
-  // The oldest successions stay, since a device that was offline has to accept them in order. Those that a device has
-  // already accepted use no quota: the current succession lists them as valid.
+  // If a device signs more successions than this quota, the oldest count, since a device that was offline has to accept
+  // them in order. Successions that led to the current owner use no quota, since the current succession lists them as
+  // valid.
   succession: 16,
   agree: -1,
   forget: -1,
@@ -33,7 +34,10 @@ export function isRemoval(signed: SignedStatement): signed is SignedStatement<Re
   return signed.statement.type === 'remove';
 }
 
-/** The row of {@link QUOTAS} for a statement. */
+/**
+ * The kind of quota in {@link QUOTAS} that a statement uses: its type, except that claims and goodbyes are counted
+ * apart from other `add` statements and removals.
+ */
 export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
   const { statement } = signed;
   if (statement.type === 'add') return statement.isOwn ? 'claim' : 'add';
@@ -57,8 +61,7 @@ export function standingOf(
   const ids = new Set(all.map(({ id }) => id));
   const goodbyes = all.filter((one) => tree.authorGrantOf(one).isKey && kindOf(tree, one) === 'goodbye');
   // A link key is for a single use: after it has admitted a newcomer, it removes itself with a goodbye. Two goodbyes
-  // show that two people have used the key. Then only the goodbyes count, and neither person gets in. A link key has no
-  // other devices, so all these goodbyes are under one grant.
+  // show that two people have used the key. Then only the goodbyes count, and neither person gets in.
   if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
   const attackedBy = (removal: SignedStatement): readonly string[] => {
     if (!isRemoval(removal)) return [];
@@ -74,17 +77,18 @@ export function standingOf(
 }
 
 /**
- * Picks the statement that wins a cycle of conflicts: the first one in a cycle that no undecided statement outside that
- * cycle affects (a source among the strongly connected components). A statement that merely depends on a cycle's
- * outcome must not be picked, since its device may have removed nobody.
+ * Picks the statement that wins when statements invalidate each other in a cycle, as mutual removals do. It is the
+ * first one in a cycle that no undecided statement outside that cycle affects (a source among the strongly connected
+ * components). A statement that merely depends on a cycle's outcome is never picked, or a device that took no part in
+ * the mutual removals would decide them.
  */
 function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);
   const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
   let root = undecided[0]!;
-  // This finds a mother vertex: search from each statement that no search has reached yet, along the edges to the
-  // statements that it affects. No earlier search reached the root of the last search, so any statement that affects
-  // this root is in one cycle with it.
+  // The statements form a graph, with an edge from each to those that it affects. Start a search from each statement
+  // that no search has reached yet, and take the root of the last search. No earlier search reached that root, so any
+  // statement that affects it was reached from it, and is in one cycle with it.
   for (root of unreached.values()) {
     const reached = [root];
     const reach = (id: string): void => {

@@ -54,9 +54,9 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   }
 
   /**
-   * Extends the proof of the current secrets by the statements that name the owner and the admins. A statement that
-   * fits no sealed box, such as a long charter, is left out: the receiver gets it from a keeper's store, or from a
-   * member.
+   * The statements that a device needs in order to accept the current epoch secrets from a sealed box. In v3 they
+   * include those that name the owner and the admins. A statement that fits no sealed box, such as a long charter, is
+   * left out: the receiver gets it from a keeper's store, or from a member.
    */
   override get keyProof(): readonly Uint8Array[] {
     const terms = this.roster.termsProof.map(({ signed }) => signed);

@@ -26,8 +26,9 @@ const MAX_OPEN = 256;
  */
 const RESERVED_REMOVALS: number = MAX_OPEN;
 /**
- * The bound on the Lamport timestamps (`count`) that a device adopts from its person's other devices. Without it, a
- * stolen device could sign the highest possible timestamp, and so prevent its own removal.
+ * The bound on the Lamport timestamps (`count`) that a device adopts from its person's other devices. A new statement
+ * needs a timestamp above the adopted ones. Without the bound, a stolen device could sign the highest possible
+ * timestamp, and the person's other devices could no longer sign its removal.
  */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
 /**
@@ -158,8 +159,8 @@ export class V3Roster extends BaseRoster<V3State> {
   mayAdd(by: PeerId, isOwn: boolean = false): boolean {
     const { grants } = this.state;
     const hasRoom = grants.length < MAX_GRANTS / 2 && grants.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
-    // A person admits only half as many devices of their own as the limits allow: backups hold grants that nobody has
-    // seen yet, and these need room, too.
+    // A person admits only half as many devices of their own as the limits allow. The other half is reserved for the
+    // grants of spare keys, which exist only in backup files until a backup is restored.
     const [grant] = this.grantsOf(by);
     const claims = grant === undefined ? 0 : this.state.tree.claimedBy(grant.claimant).length;
     const hasQuota = isOwn
@@ -327,10 +328,11 @@ export class V3Roster extends BaseRoster<V3State> {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const signingGrant = this.signingGrantOf(by);
     const out = this.access.outFor(signingGrant);
-    // A `secret` statement lists the garbage collections (`forget` statements) that its author has heard of. Until a
-    // listed one arrives, members withhold the group key from the grants that it may have dropped. The new statement
-    // carries over those that are still awaited, except under this device's own grant or its ancestors. So a device
-    // that is locked out by a made-up garbage collection gets back in by rotating the key.
+    // A `secret` statement lists the garbage collections (`forget` statements) that its author has heard of. A member
+    // who lacks a listed one withholds the group key from every grant that it may have dropped. The new statement also
+    // lists those that this device has heard of and not received, except any that could have dropped this device's own
+    // grant. So if an attacker lists a nonexistent garbage collection to lock this device out, the device regains
+    // access by rotating the key.
     const above = new Set(lineOf(signingGrant).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
