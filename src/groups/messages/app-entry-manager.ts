@@ -28,7 +28,10 @@ const REVOKED = 'revoked';
  * small entries).
  */
 const MAX_REVOKED_BYTES: number = 2 ** 20;
-/** The share of `limits.maxSavedBytes` up to which this device writes app entries. The chat may take half. */
+/**
+ * The share of `limits.maxSavedBytes` up to which this device writes app entries. Ordinary messages may take half of
+ * that limit.
+ */
 const WRITE_SHARE = 1 / 4;
 /**
  * The share of `limits.maxSavedBytes` up to which this device stores app entries of others. It is above the share at
@@ -45,7 +48,7 @@ export interface AppEntriesPort {
   readonly log: MessageLog;
   readonly saved: ReadonlyMap<string, unknown>;
   readonly maxSavedBytes: number;
-  /** Whether this device is so full that it stores no entries of others. */
+  /** Whether this device has run out of disk quota, and has therefore stopped storing the entries of other devices. */
   isFull(): boolean;
   voids(): VoidQuota | undefined;
   /** Decodes signed entries, and returns those whose signatures are valid. */
@@ -60,7 +63,10 @@ export class AppEntryManager {
   readonly log: AppEntryLog<Entry>;
   /** The quota that all apps of the group share, in bytes. */
   readonly maxBytes: number;
-  /** An upper bound on the size of this device's app entries that wait for the next event, in bytes. */
+  /**
+   * An upper bound on the bytes of app entries that local apps have submitted, and that are queued to be appended to
+   * the log in one batch. They already count against the quota.
+   */
   pendingBytes = 0;
   readonly #port: AppEntriesPort;
   /**

@@ -116,10 +116,11 @@ export function forkedIdOf({ author, origin }: Entry): string | undefined {
 }
 
 /**
- * Whether an edit or a take-back applies to this entry. After a fork one id names two messages, and each is signed
- * again as a new entry. So a change also names its target by hash, unless release 9ff840f wrote it. A change without a
- * hash applies to both new entries if another device signed it. If the device whose log forked signed it, it applies to
- * neither, and that device signs the change again for the right entry.
+ * Whether an edit or a take-back applies to this entry. That is in doubt only after a device's log has forked: one id
+ * then names two messages, and the device signs each again as a new entry. The change normally picks one by its hash.
+ * Changes written by release 9ff840f have no hash. Such a change applies to both new entries if another device signed
+ * it. If the forked device signed it, it applies to neither, since that device signs the change again for the right
+ * entry.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
   if (changes?.id !== forkedIdOf(entry)) return true;

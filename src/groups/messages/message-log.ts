@@ -108,7 +108,10 @@ export interface Entry extends MessageFields {
   readonly signed: Uint8Array;
   /** Set if the content is erased: the take-back that stands in its place. Then `data` is `null`. */
   readonly takeBack?: Entry | undefined;
-  /** True if only the header is genuine, as when a keeper's copy of the content was overwritten. Never stored. */
+  /**
+   * True if the message's signed header is valid but its content does not match the header, as when the content was
+   * zeroed at a keeper. Such an entry is never stored.
+   */
   readonly isBlank?: boolean;
   /** The size on disk in bytes. It is set for entries restored from disk, and spares decoding them. */
   readonly size?: number;
@@ -190,7 +193,7 @@ export class MessageLog {
   lastTimestamp(max: number): number {
     if (this.#last <= max) return this.#last;
     // The log's highest timestamp is too far ahead: another member's clock was wrong, or this device's was until now.
-    // So search for the highest one within the limit.
+    // So search for the highest timestamp that does not exceed `max`.
     let latest = 0;
     for (const { order } of this.entries) if (order > latest && order <= max) latest = order;
     return latest;
@@ -244,7 +247,8 @@ export class MessageLog {
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     if (!Number.isSafeInteger(number) || number < 1 || number > this.#countsUpTo(author)) return false;
     const isApp = isOfApp(entry);
-    // Only chat is pruned, so an app entry is accepted even below the floor, up to which the author's chat was pruned.
+    // The floor is the sequence number up to which the author's ordinary messages were pruned. App entries are never
+    // pruned, so one is accepted even below the floor.
     if (isApp && hasRoom ? this.get(author, number) !== undefined : has(line, number)) return false;
     this.#lines.set(author, line);
     if (number <= line.high) line.gaps = line.gaps.flatMap((gap) => without(gap, number));
@@ -334,7 +338,8 @@ export class MessageLog {
     const excess = gaps.length - MAX_GAPS - this.blanksOf(author);
     if (excess > 0) raise(line, gaps[excess - 1]![1]);
     this.hasExtended ||= hasExtended;
-    // Between gaps an author's timestamps rise, so the last entry has the highest.
+    // An author's Lamport timestamps rise within each run of consecutive sequence numbers, so only the last entry of a
+    // run can raise the log's highest timestamp.
     this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)), orderOf(this.apps.get(author, lastApp)));
     if (line.high > 0) this.#lines.set(author, line);
     for (const entry of links) this.#witness(entry);
@@ -346,8 +351,8 @@ export class MessageLog {
   }
 
   /**
-   * Evicts messages until both limits hold. The person with the largest share loses the oldest messages, so no member
-   * can push out those of others.
+   * Evicts messages until the log has at most `maxCount` messages and `maxBytes` bytes. The person who takes up the
+   * most of the log loses the oldest messages, so no member can push out those of others.
    * @returns the dropped messages
    */
   prune(
@@ -371,8 +376,8 @@ export class MessageLog {
       const sizes = [...people.values()].map((each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
       const most = Math.max(...sizes);
       const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
-      // The person with the largest share loses the oldest message among all their devices. Choosing a device first
-      // could evict that device's only message before it has been sent.
+      // The person who takes up the most of the log loses the oldest message among all their devices. Choosing a device
+      // first could evict that device's only message before it has been sent.
       const line = maxBy(lines, ({ entries }) => -(entries[0]?.order ?? Infinity))!;
       const oldest = line.entries.shift()!;
       raise(line, Math.max(line.floor, oldest.number));
@@ -481,7 +486,10 @@ export class MessageLog {
     return found;
   }
 
-  /** This log's summary without the messages that {@link missing} leaves out. `undefined` if it leaves out none. */
+  /**
+   * The summary to record for a receiver of a delta that was cut at `maxBytes`: this log's version vector, without the
+   * messages that did not fit. `undefined` if all messages that the receiver lacks fit.
+   */
   summaryAfter(theirs: unknown, maxBytes: number): VersionVector | undefined {
     const rest = this.missing(theirs, Infinity).slice(this.missing(theirs, maxBytes).length);
     if (rest.length === 0) return undefined;
@@ -565,7 +573,7 @@ function without([from, to]: Range, number: number): Range[] {
   return rest.filter(([first, last]) => first <= last);
 }
 
-/** Whether the range has a number outside of all gaps. */
+/** Whether any sequence number in the range `from` to `to` lies outside all of the given gaps. */
 function isLeft([from, to]: Range, gaps: readonly Range[]): boolean {
   let next = from;
   for (const [first, last] of gaps) if (first <= next && next <= last) next = last + 1;

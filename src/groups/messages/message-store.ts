@@ -69,8 +69,8 @@ export class MessageStore {
   /** The entries of the current event that have yet to be reported to the app. */
   #fresh: Entry[] = [];
   /**
-   * Entries that the current event has erased, with their content. They are reported as dropped, and their erased forms
-   * as new.
+   * The entries that the current event has erased, in the form that they had before, content included. The app is told
+   * that these were dropped, and that their erased forms are new.
    */
   readonly #replaced: Entry[] = [];
 

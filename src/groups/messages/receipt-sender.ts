@@ -11,8 +11,8 @@ import type { Broadcast } from '../../runtime/broadcast/broadcast.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 
 /**
- * Authors whose messages come within this time, in ms, share one broadcast receipt, the ephemeral message `got` (our
- * choice).
+ * How long delivery receipts for different authors are collected, in ms, so that one broadcast (the ephemeral message
+ * `got`) confirms the messages of them all (our choice).
  */
 const GATHER_MS = 300;
 
@@ -38,8 +38,8 @@ export type DueReceipts = ReadonlyMap<PeerId, readonly number[] | undefined>;
 export class ReceiptSender {
   readonly #port: ReceiptSenderPort;
   /**
-   * Authors who could not get a direct receipt. They are collected for a moment, and the core then sends their receipts
-   * together.
+   * Authors who are owed a delivery receipt, and could not be sent an unsigned one over a direct link. They are
+   * collected for a moment, and the core then sends their receipts together.
    */
   readonly #waiting = new Set<PeerId>();
   /** When the last delivery receipt for each neighbour was handed to the group's topic for sending, in ms. */

@@ -18,8 +18,10 @@ export function numbersOf(data: unknown): ReceiptNumbers {
 }
 
 /**
- * Derives a receipt from a version vector: for each author, the last number before the first gap that matters.
- * @param matters whether a gap has messages. One that the author skipped, as after a restore, has none
+ * Derives a delivery receipt from a version vector: for each author, the last sequence number before the first missing
+ * message.
+ * @param matters whether a gap in the author's numbers stands for missing messages. Numbers that the author skipped, as
+ *   after a restore from a backup, do not
  */
 export function numbersIn(
   summary: unknown,

@@ -34,7 +34,10 @@ const message = z.discriminatedUnion('type', [
 ]) satisfies z.ZodMiniType<SyncMessage, unknown>;
 
 export const MAX_KIND_CHARACTERS = 80;
-/** The cap on a Lamport counter: more messages than any group has, and later than any time in ms since 1970. */
+/**
+ * The cap on a message's Lamport timestamp. It exceeds the number of messages in any group, and also the current time
+ * in ms since 1970, by which v1 messages sort.
+ */
 const MAX_ORDER: number = 2 ** 42;
 /**
  * How many hex digits of the target message's hash an edit or a take-back has under group protocol v2: enough to tell
@@ -110,7 +113,8 @@ export function entryIn(
   const author = authorOf(signed);
   if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
     return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
-  // A body of four fields was signed under v1, before the group's upgrade, and sorts by its time.
+  // A message with only four signed fields has no Lamport timestamp. It was signed under v1, before the group's
+  // upgrade, and sorts by its wall-clock time.
   const order = body.length === 4 ? at : orderOf(count, at);
   const entry: Entry = {
     author,
@@ -150,7 +154,10 @@ function inlineEntry(
   return ownEntry(position, fields, link, sign(messageBody(number, at, fields.data, fields, link, ...count)));
 }
 
-/** The entry of a message that this device has just signed. A spread of `fields` would take V8's slow path. */
+/**
+ * Builds the entry of a message that this device has just signed. It uses `Object.assign`, since an object spread would
+ * take V8's slow path.
+ */
 export function ownEntry(position: Position, said: MessageFields, link: Uint8Array, signed: Uint8Array): Entry {
   const { author, number, order, at, before } = position;
   const fields = { author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };

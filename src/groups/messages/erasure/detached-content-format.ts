@@ -54,7 +54,8 @@ export const DETACHED_MESSAGES: MessageCodec = {
     };
     const entries = provenIn(list, entryOf, isSigned);
     if (entries.every(({ takeBack }) => takeBack === undefined)) return entries;
-    // A delta usually includes the take-backs of its erased messages, which spares a signature check for each.
+    // Each erased message carries the take-back that erased it, whose signature must be valid. Usually the same
+    // take-back is also an entry of this list, and was verified above, so it needs no second check.
     const proven = new Set(entries.filter(isTakeBack).map(({ signed }) => hashOfMessage(signed)));
     return entries.filter(
       ({ takeBack }) =>
@@ -83,7 +84,8 @@ export function erased({ signed, seenAt }: Entry, takeBack: Entry): Entry {
 }
 
 function withContent(data: unknown, headerWith: (commitment: Uint8Array) => Uint8Array): Uint8Array {
-  // One level of nesting stays free, as in v2, for the values that wrap a message's data.
+  // The content may nest one level less than CBOR's depth limit allows. That is the same limit as in v2, where the data
+  // are an element of the signed array.
   const content = encodePayload(data, MAX_BODY_BYTES, 1);
   const salt = primitives().randomBytes(SALT_BYTES);
   const commitment = new Uint8Array(HASH_BYTES);

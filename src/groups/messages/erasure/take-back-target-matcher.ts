@@ -72,8 +72,9 @@ function namesOf({ author, number, signed, changes, origin }: Entry): readonly N
 }
 
 /**
- * The message ids under which a take-back of this entry may be indexed: its own, or its target's if it is a change, and
- * that of the original if the message was signed again. No hash is computed, so the lookup is cheap.
+ * The message ids under which to look up a take-back that covers this entry. The first is the entry's own id or, for an
+ * edit or a take-back, the id of the message that it changes. If that message is a re-signed copy, the id of its
+ * original follows. No hash is computed, so the lookup is cheap.
  */
 function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
   const id = changes?.id ?? idOf(author, number);
