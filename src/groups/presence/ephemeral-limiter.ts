@@ -43,7 +43,10 @@ interface Share {
 export class EphemeralLimiter {
   readonly #shares = new Map<string, Share>();
 
-  /** Whether to accept another ephemeral message of the device. A stale number is refused as a possible replay. */
+  /**
+   * Whether to accept another ephemeral message of the device.
+   * @param number the message's timestamp. If it is too old, the message is refused as a possible replay
+   */
   admits(device: string, number: number, nowMs: number): boolean {
     const share = this.#shares.get(device) ?? {
       budget: new TokenBucket(PER_SECOND, BURST, nowMs),
@@ -69,8 +72,9 @@ export class EphemeralLimiter {
 
 function isInTurn(number: number, { highest, last }: Share, nowMs: number): boolean {
   if (number < last - LATE_MS) return false;
-  // Ephemeral messages are numbered by their author's clock. After that clock was set back, the earlier messages have
-  // higher numbers, and could be replayed. So a number must then be near the local clock, or above all earlier ones.
+  // Ephemeral messages are numbered by their author's clock. If that clock was set back (`last` is below `highest`),
+  // messages from before the correction have higher numbers than new ones, so a replay would look fresh. In that case a
+  // number is accepted only if it is near the local clock, or above all numbers seen so far.
   return last === highest || number > highest || isNow(number, nowMs);
 }
 

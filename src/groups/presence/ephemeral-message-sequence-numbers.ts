@@ -5,8 +5,8 @@
  */
 
 /**
- * How far the number on disk may lag behind that of this device's last ephemeral message, in ms (our choice: one more
- * write a minute).
+ * Ephemeral messages are numbered by the time in ms. The last number used is saved only when it is this far ahead of
+ * the saved one (our choice: at most one extra write a minute).
  */
 const SAVE_EVERY_MS = 60_000;
 /**
@@ -27,8 +27,9 @@ export class EphemeralSequenceNumbers {
   /** @param saved the number, a timestamp, that was last saved for this device's ephemeral messages */
   constructor(saved: number = 0, nowMs: number = saved) {
     this.#saved = saved;
-    // The clock was set back since the node last ran. Its ephemeral messages then had numbers below
-    // `saved + SAVE_EVERY_MS`, and members refuse lower numbers than they have seen, so numbering continues from there.
+    // Ephemeral messages are numbered by the clock, which was set back since the node last ran. Members refuse lower
+    // numbers than they have seen, so numbering resumes at `saved + SAVE_EVERY_MS`, which exceeds all numbers used
+    // before.
     if (nowMs < saved) this.#last = saved + SAVE_EVERY_MS;
   }
 

@@ -65,7 +65,7 @@ export class EphemeralMessages {
 
   /**
    * Signs, encrypts and broadcasts an ephemeral message.
-   * @returns its number, unless it is refused
+   * @returns the timestamp that numbers the message. `undefined` if it cannot be sent, as over the rate limit
    * @throws HearsayError `HEARSAY_TOO_LARGE`
    */
   send(kind: string, data: unknown, nowMs: number, isRoutine: boolean = false): number | undefined {

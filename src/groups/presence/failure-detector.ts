@@ -46,9 +46,9 @@ export interface HeartbeatPlan {
   /** True if this device does not know which devices are online. */
   readonly isNew: boolean;
   /**
-   * True if the heartbeat is sent only because it is due. A device that misses such a heartbeat probes the sender, so
-   * members need not forward it redundantly. False for the answer to a probe, and while a device of release 8aa7245 is
-   * online, which never probes.
+   * True if the heartbeat is sent only because it is due. Losing such a heartbeat is harmless, since a device that
+   * misses it probes the sender, so it may be sent to neighbours only, without being forwarded. False for the answer to
+   * a probe, and while a device of release 8aa7245 is online, which never probes.
    */
   readonly isRoutine?: boolean;
 }
@@ -85,7 +85,8 @@ export class FailureDetector {
   receive(device: PeerId, data: unknown, nowMs: number): boolean {
     const wasAway = !this.isOnline(device, nowMs);
     const { nextMs } = this.came(device, data, nowMs);
-    // A newcomer of release 8aa7245 gets no list of online devices, so each device answers it.
+    // A device of release 8aa7245 that comes online cannot ask a neighbour who else is online. So in a small group,
+    // every device answers its first heartbeat with a heartbeat of its own.
     const isWaiting = wasAway && nextMs === undefined && this.#heartbeats.size <= MAX_ANSWERS;
     const { asks } = fieldsOf(data);
     if (!Array.isArray(asks)) return isWaiting;

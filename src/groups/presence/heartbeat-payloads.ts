@@ -38,13 +38,15 @@ export class HeartbeatPayloads {
   /** The last message numbers that members have claimed in heartbeats since the last tick. */
   readonly #claims = new Map<PeerId, number>();
   /**
-   * When the membership statements in each member's heartbeats were last accepted, in ms. A member that is not listed
-   * has not been heard from yet, so it still needs the statements that this device's heartbeat carries.
+   * When the membership statements in each member's heartbeats were last accepted, in ms. The map also reveals a
+   * member's first heartbeat, after which this device's next heartbeat repeats its own statements, in case that member
+   * has missed them.
    */
   readonly #statementsTakenMs = new Map<PeerId, number>();
   /**
-   * For each member, the last sequence number in the heartbeat that last caused a request for its missing messages. It
-   * prevents endless requests for numbers that the member skipped after a restore.
+   * A heartbeat names the sequence number of its author's last message, and this device requests any messages that it
+   * lacks up to there. This map has the number that last caused such a request, by member. Without it, numbers that a
+   * member skipped after restoring a backup would be requested again at every heartbeat.
    */
   readonly #searched = new Map<PeerId, number>();
   /** The last heartbeat of each device, this one included. */

@@ -67,8 +67,8 @@ export class PresenceDriver {
   receive({ author, kind, data }: EphemeralMessage, nowMs: number): void {
     const { presence } = this;
     if (kind === 'here') {
-      // The author has restarted, or had lost all links. Listing it as offline for a moment makes documents reset that
-      // device's text cursors.
+      // The heartbeat's sender has restarted, or had lost all links. Listing it as offline for a moment makes shared
+      // documents reset that device's text cursors.
       if (isArrival(data)) this.#listOnline(author);
       if (presence.receive(author, data, nowMs)) this.beat();
     } else if (kind === 'hello') presence.met(author, (data as { readonly status: unknown }).status, nowMs);
