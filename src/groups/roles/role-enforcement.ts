@@ -45,8 +45,8 @@ export class RoleEnforcement {
   }
 
   /**
-   * Reports changes of roles, and signs what they require. Call it in each event, after all that may change the
-   * members.
+   * Reports changes of roles to the app, and signs the statements that they make necessary, such as a profile that
+   * names a new owner. Call it in each event of the core, after every step that may change the members.
    */
   review(): void {
     const { event, members, membership } = this.port;
