@@ -30,7 +30,10 @@ import {
  */
 export const SYNC_VERSION = 2;
 
-/** Data that every member should end up with. Four functions connect any CRDT. */
+/**
+ * Replicated data that anti-entropy reconciles between members. Any CRDT can be synchronised by implementing these four
+ * methods.
+ */
 export interface Replica {
   /**
    * Describes this replica's content in a few bytes of plain data, such as a version vector. If the summary is an
@@ -92,8 +95,8 @@ export type SyncMessage =
    */
   | { readonly type: 'have'; readonly summaries: Readonly<Record<string, unknown>> }
   /**
-   * Asks for the delta to `summary`. With an empty name it asks for all summaries, and `summary` has the sender's
-   * `version` of anti-entropy.
+   * Asks for the data of the named replica that the sender lacks, given the sender's `summary` of it. With an empty
+   * name it asks for all summaries instead, and `summary` carries the sender's version of anti-entropy.
    */
   | { readonly type: 'want'; readonly name: string; readonly summary: unknown }
   /** Part 0, 1, 2 … of the `of` parts of a delta. With `of: 0`, there is nothing to give. */
@@ -108,7 +111,10 @@ export type SyncMessage =
 type MessageOf<Type extends SyncMessage['type']> = Extract<SyncMessage, { readonly type: Type }>;
 
 export interface AntiEntropyPort {
-  /** Sends to a neighbour. Call {@link AntiEntropy.delivered} once a `give` has arrived. */
+  /**
+   * Sends a message to a neighbour. For a `give`, the implementation must call {@link AntiEntropy.delivered} once the
+   * neighbour has received it.
+   */
   send(to: PeerId, message: SyncMessage): void;
   hashOf(summaries: Readonly<Record<string, unknown>>): string;
   /** The user's status (the value of `group.show`) if the peer is a member, and otherwise `null`. */
@@ -163,7 +169,10 @@ interface Neighbour {
   /** The `give` messages that wait for room in the flow-control window. `sent` counts the unacknowledged ones. */
   queue: SyncMessage[];
   sent: number;
-  /** The neighbour's last `want` for each replica. It is served once the queue is empty. */
+  /**
+   * The neighbour's last `want` for each replica. It is answered once all earlier `give` messages for that neighbour
+   * have been sent.
+   */
   readonly wants: Map<string, unknown>;
 }
 
@@ -279,13 +288,15 @@ export class AntiEntropy {
   }
 
   /**
-   * Greets once more the neighbours that have sent no `hello`. After a failed write, this device may have lost a
-   * neighbour's `hello`, and the neighbour then takes the next `hello` from here for the answer to it.
+   * Sends a second `hello` to each neighbour that has sent none. If a failed disk write made this device rebuild its
+   * core, it may have lost the neighbour's `hello`. The neighbour then mistakes this device's first `hello` for the
+   * reply to its own, and does not answer it.
    */
   #repeatHellos(): void {
     for (const neighbour of this.#neighbours.values()) {
       if (!neighbour.isMet || neighbour.helloTicks === 0 || (neighbour.helloTicks -= 1) > 0) continue;
-      // A slow neighbour answers both. If its second answer were unexpected, the two would greet each other for ever.
+      // A neighbour that is merely slow will answer both the first `hello` and this repetition, so expect one more
+      // answer. An unexpected `hello` is answered in turn, and the two devices would greet each other for ever.
       neighbour.hellos += 1;
       this.#sendHello(neighbour.peer);
     }
@@ -461,7 +472,7 @@ export class AntiEntropy {
       neighbour.isServed = true;
       return;
     }
-    // Without an answer, the neighbour would wait for its timeout.
+    // A `want` for a replica that is not open here gets an empty answer, or the neighbour would wait for its timeout.
     if (!this.#replicas.has(name)) {
       this.#sendGone(from, name);
       return this.#port.send(from, nothingOf(name));
@@ -525,8 +536,8 @@ export class AntiEntropy {
       this.#port.learned?.(neighbour.peer, summaries);
     }
     for (const [name] of known) this.#open.add(name);
-    // These neighbours' membership log or secrets may have changed. They may now count this device as a member, and
-    // give data that they withheld.
+    // These neighbours' membership log or secrets may have changed. They may have just learned that this device is a
+    // member, and would then answer requests for data that they refused before, so compare all summaries again.
     if (known.some(([name]) => this.#first.includes(name))) this.#recheck(neighbours);
     this.#ask(nowMs);
   }
@@ -591,8 +602,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Tells a neighbour that a replica is not open on this device. A neighbour with version 1 of anti-entropy is not
-   * told, since it would take `null` for a summary.
+   * Tells a neighbour that a replica is not open on this device, by sending `null` in place of its summary. A neighbour
+   * with version 1 of anti-entropy is not told, since it would mistake `null` for a real summary.
    */
   #sendGone(to: PeerId, name: string): void {
     if (this.versionOf(to) > 1) this.#port.send(to, { type: 'have', summaries: { [name]: null } });
@@ -640,7 +651,7 @@ export class AntiEntropy {
   }
 }
 
-/** Splits a delta into `give` messages. An empty delta yields one message with `of: 0`. */
+/** Splits a delta into `give` messages. An empty delta yields one message whose count of parts, `of`, is 0. */
 export function partsOf(name: string, bytes: Uint8Array): SyncMessage[] {
   const of = Math.ceil(bytes.length / PART_BYTES);
   if (of === 0) return [nothingOf(name)];

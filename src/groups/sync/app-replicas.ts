@@ -33,7 +33,8 @@ export class AppReplicas {
       keepers.add(SHARED + name, replica);
     }
     sync.changed(names);
-    // The neighbours may have announced these replicas before they were shared here.
+    // Neighbours may have announced their summaries of these replicas before the local app opened them, so request the
+    // replicas now instead of waiting for another announcement.
     sync.missed(names, event.nowMs);
     keepers.run((keeperSync) => names.forEach((name) => keeperSync.hurry(event.nowMs, name)));
   }

@@ -81,8 +81,8 @@ export class SharedMapWiring {
   }
 
   /**
-   * Like {@link note}, but this device gets an entry of its own even if another member has written the same value. The
-   * value then stays in the map when that member leaves.
+   * Writes a value to the shared map if there is room. Unlike with {@link note}, this device gets an entry of its own
+   * even if another member has written the same value. The value then stays in the map when that member leaves.
    */
   noteOwn(key: string, value: unknown): void {
     const known = [this.values.get(key), this.replica.ownValue(key, this.#port.restored())];

@@ -17,7 +17,7 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 }
 
 /**
- * Applies the changed fields that a `have` message carries to the summary known so far. A record in `given` may be
+ * Applies the changed fields that a `have` message carries to the summary known so far. That summary, `given`, may be
  * mutated.
  */
 export function merged(given: unknown, changes: unknown): unknown {
