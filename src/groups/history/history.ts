@@ -567,8 +567,8 @@ function firstShown<T>(read: readonly Stored<T>[]): readonly Message<T>[] {
 }
 
 /**
- * The total order of messages, equal at all members: by rank (usually the Lamport timestamp), then by the authors'
- * clocks, then by author and number.
+ * The total order of messages, equal at all members: by rank, which derives from the Lamport timestamp, then by the
+ * authors' clocks, then by author and number.
  */
 function inOrder<T>(a: Stored<T>, b: Stored<T>): number {
   return a.rank - b.rank || timeOfTie(a.entry) - timeOfTie(b.entry) || (a.id < b.id ? -1 : 1);

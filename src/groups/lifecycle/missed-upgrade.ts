@@ -68,7 +68,10 @@ function earlierNeighboursOf({ earlier }: GroupShell): readonly PeerId[] {
   return earlier === undefined ? [] : [...earlier.topic.neighbours, ...earlierNeighboursOf(earlier)];
 }
 
-/** A device without any profile is a newcomer or the spare key of a backup, and is not in the previous topic. */
+/**
+ * Whether another member has yet to follow the upgrade. A device that never signed a profile is a newcomer or the spare
+ * key of a backup, and has nothing to follow.
+ */
 function isBehind({ our, members }: GroupShell, device: PeerId): boolean {
   return device !== our && members.isIn(device) && members.hasProfile(device) && members.isBehind?.(device) === true;
 }
