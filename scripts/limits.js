@@ -14,7 +14,7 @@ const ELSEWHERE = {
     'One message': 'base/limits.ts HARD_MAX_PAYLOAD_BYTES',
     'One ephemeral message, with its signature and encryption, by default (`maxPayloadBytes`)':
       'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
-    'Overhead of a status of `show`, within that size': 'groups/presence/own-status.ts HEARTBEAT_BYTES',
+    'Overhead of a status of `show`, within that size': 'groups/presence/own-presence-state.ts HEARTBEAT_BYTES',
     'Ephemeral messages in a burst': 'groups/presence/ephemeral-limiter.ts BURST',
     'Ephemeral messages a second, after that': 'groups/presence/ephemeral-limiter.ts PER_SECOND',
     'Take-backs that members remember after the history has evicted them':
@@ -36,14 +36,15 @@ const ELSEWHERE = {
   'Groups with roles': {
     'Devices and unused link keys': 'groups/membership/v3/v3-roster.ts MAX_OPEN',
     'Admissions on record, including ended ones, up to which a node invites':
-      'groups/membership/v3/evaluation.ts MAX_GRANTS / 2',
-    'Admissions on record that members count': 'groups/membership/v3/evaluation.ts MAX_GRANTS',
+      'groups/membership/v3/members-from-statements.ts MAX_GRANTS / 2',
+    'Admissions on record that members count': 'groups/membership/v3/members-from-statements.ts MAX_GRANTS',
     'Admissions of other people that one device has on record':
       'groups/membership/v3/per-person-evaluation.ts QUOTAS.add',
     'Own devices and backups that one device admits': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.claim / 2',
     'Devices and backups of one person on record, up to which a node links more':
-      'groups/membership/v3/evaluation.ts MAX_CLAIMS / 2',
-    'Devices and backups of one person on record that members count': 'groups/membership/v3/evaluation.ts MAX_CLAIMS',
+      'groups/membership/v3/members-from-statements.ts MAX_CLAIMS / 2',
+    'Devices and backups of one person on record that members count':
+      'groups/membership/v3/members-from-statements.ts MAX_CLAIMS',
     'Removals that one device has on record. Leaving needs none.':
       'groups/membership/v3/per-person-evaluation.ts QUOTAS.remove',
     'Demotions to reader that one device has on record':
@@ -59,7 +60,7 @@ const ELSEWHERE = {
   },
   'Groups without roles': {
     Devices: 'groups/membership/v1/v1-roster.ts MAX_DEVICES',
-    'Admissions, including those of departed devices': 'groups/membership/v2/evaluation.ts MAX_GRANTS',
+    'Admissions, including those of departed devices': 'groups/membership/v2/members-from-statements.ts MAX_GRANTS',
     'Devices that one person has let in and that are still members': 'groups/membership/v1/v1-roster.ts MAX_ADMITTED',
     'Invites, and removals, that one device can ever sign. The last removal is for leaving.':
       'groups/membership/statement-types.ts MAX_PER_GRANT',
@@ -107,7 +108,7 @@ const ELSEWHERE = {
     'Characters of a file name': 'groups/files/attachment.ts MAX_NAME_CHARACTERS',
     'Size of a file name': 'groups/files/attachment.ts MAX_NAME_BYTES',
     'Members from which a file loads at once': 'groups/files/download-scheduler.ts MAX_SOURCES',
-    'Your files in one backup': 'groups/attachments/backed-up-files.ts MAX_BACKUP_BYTES',
+    'Your files in one backup': 'groups/attachments/file-backup-and-restore.ts MAX_BACKUP_BYTES',
     'Taken-back attachments of a group that `send` still refuses':
       'groups/attachments/file-garbage-collector.ts MAX_SPENT',
   },
@@ -167,11 +168,11 @@ const ELSEWHERE = {
     'Documents of other members that a device holds without opening them':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Traffic for the redactions of one group at one keeper, in a burst':
-      'groups/keepers/redaction/upload-index.ts BURST_BYTES',
-    'Traffic for redactions an hour, after that': 'groups/keepers/redaction/upload-index.ts HOURLY_BYTES',
+      'groups/keepers/redaction/uploaded-message-index.ts BURST_BYTES',
+    'Traffic for redactions an hour, after that': 'groups/keepers/redaction/uploaded-message-index.ts HOURLY_BYTES',
     'Spans of its uploads that a device can redact. Past it, it forgets the oldest.':
-      'groups/keepers/redaction/upload-index.ts MAX_SPANS',
-    'Items in one such span': 'groups/keepers/redaction/upload-index.ts SPAN_ITEMS',
+      'groups/keepers/redaction/uploaded-message-index.ts MAX_SPANS',
+    'Items in one such span': 'groups/keepers/redaction/uploaded-message-index.ts SPAN_ITEMS',
   },
   'Node, command and page': {
     'Difference between the clocks of two nodes': 'transport/channel/static-key-certificate.ts CLOCK_TOLERANCE_MS',

@@ -17,7 +17,7 @@ import type { DirectoryHost } from './invites/group-registry.ts';
 import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group-types.ts';
-import { isExpelledSince } from './invites/removals-known-to-invite.ts';
+import { isExpelledSince } from './invites/removed-device-readmission-check.ts';
 import { InviteRedemptionClient } from './invites/invite-redemption-client.ts';
 import type { InviterPort } from './invites/invite-redemption-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';

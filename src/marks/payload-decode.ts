@@ -4,7 +4,7 @@
  * accepts encodes to the same bytes again.
  */
 import { Utf8DecodeCache } from './utf8-decode-cache.ts';
-import { fromHalf, HALF_NAN, toHalf } from './payload-float.ts';
+import { fromHalf, HALF_NAN, toHalf } from './half-precision-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-cbor-constants.ts';
 
 /** Why bytes are not a payload. These strings are stable between releases, so metrics can count them. */

@@ -7,7 +7,7 @@ import { keepNewest } from '../base/util/fifo-eviction.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import { giveBack, lend } from '../base/util/buffer-pool.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';
-import { toHalf } from './payload-float.ts';
+import { toHalf } from './half-precision-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-cbor-constants.ts';
 import { MAX_SHARED_BYTES, Slab } from '../base/util/slab.ts';
 

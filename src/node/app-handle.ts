@@ -20,14 +20,14 @@ import type { PeerId, RumorId } from '../base/ids.ts';
 import type { DeclaredAgent, DeclaredApp } from '../marks/define-agent.ts';
 import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, UnknownData } from '../marks/define-marks.ts';
 import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../marks/reserved-paths.ts';
-import type { AppMetrics } from '../base/metrics.ts';
+import type { AppMetrics } from '../base/metrics-types.ts';
 import { shouldReport, BoundedCounters } from '../base/util/bounded-counters.ts';
 import type { HeldRoute } from '../wrapper/core/held-rumors.ts';
 import type { GossipConfig } from '../wrapper/config.ts';
 import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from '../wrapper/saved/peek-paths.ts';
 import type { Calls } from '../wrapper/object/options.ts';
 import type { GossipObject, SchemasOf } from '../wrapper/with-gossip.ts';
-import { callsOf } from './object-calls.ts';
+import { callsOf } from './replicated-method-stubs.ts';
 import { copyPlain } from './deep-copy.ts';
 
 /** A running agent. `close()` stops it and keeps what it saved. `await using` closes it too. */

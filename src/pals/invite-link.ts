@@ -15,7 +15,7 @@ import { isBytes } from '../base/util/is-bytes.ts';
 import type { PeerId } from '../base/ids.ts';
 import { isPersonName } from '../marks/name-validation.ts';
 import { decodePayload, encodePayload } from '../marks/payload-cbor-codec.ts';
-import { orElse } from '../base/util/zod-fallback-value.ts';
+import { orElse } from '../base/util/zod-default-on-error.ts';
 import { isAddress, isDialable, parseAddress } from '../transport/address/address.ts';
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';

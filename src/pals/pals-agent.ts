@@ -29,7 +29,7 @@ import {
   REDEEM_ANSWER,
 } from './messages.ts';
 import type { PalsCommand, RedeemAnswer } from './messages.ts';
-import { savedPals, toEffect } from './pals-effects.ts';
+import { savedPals, toEffect } from './core-to-agent-effects.ts';
 
 export interface PalsAgentOptions {
   /** The random id of the node's database, in 32 hex digits: `store.incarnation`. */

@@ -41,7 +41,7 @@ import { Compaction } from './seen-log/compaction.ts';
 import type { CompactionState } from './seen-log/compaction.ts';
 import { DiskSpaceReclaimer } from './database/disk-space-reclaimer.ts';
 import { SeenLog } from './seen-log/seen-log.ts';
-import { BatchPositions } from './seen-log/batch-positions.ts';
+import { BatchSequenceNumberAllocator } from './seen-log/batch-sequence-number-allocator.ts';
 import type { Purger } from './purge/purger.ts';
 import { randomHashKey } from './seen/random-hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';
@@ -74,7 +74,7 @@ export class LevelStore implements Store {
   readonly #numbers: AgentNumbers = new AgentNumbers();
   readonly #states: PreloadedStates = new PreloadedStates(this.#numbers);
   #preloadTimer: ReturnType<typeof setTimeout> | undefined;
-  readonly #sequence: BatchPositions;
+  readonly #sequence: BatchSequenceNumberAllocator;
   readonly #ids: SeenLog;
   readonly #space: DiskSpaceReclaimer;
   readonly #compaction: Compaction;
@@ -117,7 +117,7 @@ export class LevelStore implements Store {
     this.#isSynced = isSynced;
     this.#sources = new SenderHashTags(sourcesSecret);
     this.#seen = new SeenSet(limits.maxSeen, randomHashKey(), compactionState?.ids ?? 0);
-    this.#sequence = new BatchPositions(now);
+    this.#sequence = new BatchSequenceNumberAllocator(now);
     this.#space = new DiskSpaceReclaimer(db, logKey(LOG_START));
     this.#ids = new SeenLog(db, this.#space, () => this.#writeBehind.failed());
     this.#compaction = new Compaction(

@@ -6,7 +6,7 @@ import { nextTurn } from '#platform';
 import { expectFunction, expectKey, optionsOf } from '../base/argument-checks.ts';
 import { assert, HearsayError } from '../base/errors.ts';
 import { parseAddress } from './address/address.ts';
-import { pathSuffixIn } from './address/relay-address.ts';
+import { pathSuffixIn } from './address/relay-and-lan-url-paths.ts';
 import type { HolePunchOptions } from './rtc/ice-dtls-parameters.ts';
 import { MAX_MESSAGE_BYTES, unreachable } from './transport.ts';
 import type { Connection, ConnectionListener, Listening, Transport, Visitor } from './transport.ts';

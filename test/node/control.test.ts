@@ -4,7 +4,7 @@ import { BehaviorSubject, NEVER, startWith, Subject, takeUntil } from 'rxjs';
 import type { HearsayNode, Me, NearbyPerson } from '../../src/index.ts';
 import { DeviceLinkPrompts } from '../../src/node/control/device-link-prompts.ts';
 import type { DeviceLinkUpdate } from '../../src/node/control/device-link-prompts.ts';
-import { NearbySession } from '../../src/node/control/nearby-session.ts';
+import { NearbyPeopleSearch } from '../../src/node/control/nearby-people-search.ts';
 
 type Devices = Me['devices'];
 
@@ -54,7 +54,7 @@ test('somebody whom the user greeted cannot be accepted after the search', async
     name: 'Bob',
     greet: () => Promise.resolve({ peer: 'bob', code: '123456', accept: async () => void accepted.push('bob') }),
   } as unknown as NearbyPerson;
-  const search = new NearbySession({
+  const search = new NearbyPeopleSearch({
     nearby$: NEVER.pipe(startWith([bob]), takeUntil(ended)),
   } as unknown as HearsayNode);
   await search.greet('1');

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { defineMarks, withGossip } from '../../src/index.ts';
 import type { GossipApp, HearsayNode, PeerId, SharingOptions } from '../../src/index.ts';
 import { block, MAX_BLOCKED } from '../../src/pals/block-list.ts';
-import { trustOf } from '../../src/pals/trust-lookup.ts';
+import { trustOf } from '../../src/pals/block-and-label-lookup.ts';
 import { ManualClock } from '../support/clock.ts';
 import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
 import type { Remains } from '../support/nodes.ts';

@@ -10,7 +10,7 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group-types.ts';
-import type { HandlePort } from './group-handle-interfaces.ts';
+import type { HandlePort } from './group-handle-ports.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './refusal-errors.ts';
 import { APP_VALUES } from '../core/saved-group.ts';

@@ -29,11 +29,11 @@ import type { GroupCore } from '../core/group-core.ts';
 import { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group-types.ts';
-import type { Companion, HandlePort } from './group-handle-interfaces.ts';
+import type { Companion, HandlePort } from './group-handle-ports.ts';
 import { PresenceDriver } from '../presence/presence-driver.ts';
 import { HistoryView } from '../history/history-view.ts';
 import { History } from '../history/history.ts';
-import { JoinStages } from './join-stages.ts';
+import { CallsAwaitingAdmission } from './calls-awaiting-admission.ts';
 import type { MembershipCalls } from './membership-calls.ts';
 import { UpdateDispatcher } from './update-dispatcher.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
@@ -57,7 +57,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly #reported: MemberAndSyncState;
   readonly #view: HistoryView<T>;
   readonly #heartbeats: PresenceDriver;
-  readonly #joining: JoinStages<T>;
+  readonly #joining: CallsAwaitingAdmission<T>;
   readonly #sending: Sending<T>;
   readonly #closing: Closing;
   readonly #dispatcher: UpdateDispatcher<T>;
@@ -135,7 +135,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     const reported = (this.#reported = new MemberAndSyncState(port.our));
     const view = (this.#view = new HistoryView(history));
     const heartbeats = (this.#heartbeats = new PresenceDriver(this, port, reported));
-    const joining = (this.#joining = new JoinStages(this, reported, view, heartbeats));
+    const joining = (this.#joining = new CallsAwaitingAdmission(this, reported, view, heartbeats));
     const calls = { move: () => port.moves(this.protocol.successor) };
     const sharing = this.#sharing;
     this.#sending = new Sending(this, port, view);
@@ -320,7 +320,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return hasMessages || this.#shell.apps.log.lines.size > 0 || Object.values(this.saved('')).some(hasBytes);
   }
 
-  // The methods below open and join the group. `join-stages.ts` has the logic.
+  // The methods below open and join the group. `calls-awaiting-admission.ts` has the logic.
 
   /** Applies the options with which the app opens the group, perhaps not for the first time. */
   use(options: Pick<GroupOptions<T>, 'schema' | 'latest' | 'files'>): void {

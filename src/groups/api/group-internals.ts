@@ -9,7 +9,7 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { GroupHandle } from './group-handle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent } from '../group-types.ts';
-import type { Companion } from './group-handle-interfaces.ts';
+import type { Companion } from './group-handle-ports.ts';
 import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';

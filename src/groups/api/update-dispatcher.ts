@@ -7,12 +7,12 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent } from '../group-types.ts';
-import type { Companion } from './group-handle-interfaces.ts';
+import type { Companion } from './group-handle-ports.ts';
 import { updatesForFiles } from '../attachments/app-entries-as-messages.ts';
 import { PRESENCE_KINDS } from '../presence/presence-driver.ts';
 import type { PresenceDriver } from '../presence/presence-driver.ts';
 import type { HistoryView } from '../history/history-view.ts';
-import type { JoinStages } from './join-stages.ts';
+import type { CallsAwaitingAdmission } from './calls-awaiting-admission.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import { TICK_MS } from '../presence/failure-detector.ts';
@@ -43,7 +43,7 @@ export interface UpdateDispatcherPort<T> {
   readonly reported: MemberAndSyncState;
   readonly view: HistoryView<T>;
   readonly heartbeats: PresenceDriver;
-  readonly joining: JoinStages<T>;
+  readonly joining: CallsAwaitingAdmission<T>;
   readonly sharing: Pick<AppReplicaRegistry, 'all'>;
   /**
    * `move` upgrades the group to the next protocol version. If it fails, the upgrade is tried again when the group next

@@ -11,9 +11,9 @@ import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { FileIndex } from './file-index.ts';
-import { ForwardedFiles } from './forwarded-files.ts';
+import { CrossGroupFileCopier } from './cross-group-file-copier.ts';
 import type { GroupCore } from '../core/group-core.ts';
-import type { Companion, HandlePort } from '../api/group-handle-interfaces.ts';
+import type { Companion, HandlePort } from '../api/group-handle-ports.ts';
 import type { GroupEvent, Keeper, Message, Person } from '../group-types.ts';
 import { FILE } from '../core/group-shell.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -67,7 +67,7 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   #keeperFiles: KeeperFiles | undefined;
   readonly #keeperFilesPort: KeeperFilesPort;
   readonly #takenBack: FileGarbageCollector;
-  readonly #forwarded: ForwardedFiles;
+  readonly #forwarded: CrossGroupFileCopier;
   readonly #group: Host;
   readonly #our: PeerId;
   readonly #clock: HandlePort['clock'];
@@ -119,7 +119,7 @@ export class AttachmentLifecycle extends LazyGroupFiles {
     [this.#group, this.#our, this.#clock] = [group, our, clock];
     this.#all = (OPEN.get(context) ?? new Set<AttachmentLifecycle>()).add(this);
     OPEN.set(context, this.#all);
-    this.#forwarded = new ForwardedFiles({
+    this.#forwarded = new CrossGroupFileCopier({
       files: this,
       isSentHere: (file) =>
         this.#ephemeralFiles.has(file) || this.#index.usesOf(file).some(({ entry }) => entry.author === our),

@@ -16,7 +16,7 @@ import type { Retention } from '../messages/message-store.ts';
 import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { Tombstones } from '../messages/tombstones.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
-import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/upgrade-notice.ts';
+import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import type { NeighbourSync } from '../sync/neighbour-sync.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';

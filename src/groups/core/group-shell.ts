@@ -17,8 +17,8 @@ import type { ValueChange } from '../../store/store.ts';
 import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime/broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
 import type { AppEntryManager } from '../messages/app-entry-manager.ts';
-import { BatchedCommands } from './batched-commands.ts';
-import type { CommandAnswer } from './batched-commands.ts';
+import { CommandCommitBatcher } from './command-commit-batcher.ts';
+import type { CommandAnswer } from './command-commit-batcher.ts';
 import { isBelow, topicOf, versionOf } from '../keys/group-credentials.ts';
 import type { GroupCredentials } from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
@@ -30,7 +30,7 @@ import { keeperCode$, loadKeeperCode } from '../keepers/client/keeper-client-laz
 import { KeeperAdapter } from '../keepers/client/keeper-adapter.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';
-import { distantMembers, mayBeEclipsed } from './member-neighbour-comparison.ts';
+import { distantMembers, mayBeEclipsed } from './unlinked-member-and-eclipse-checks.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import { ReceiptSender } from '../messages/receipt-sender.ts';
 import { APP_VALUES } from './saved-group.ts';
@@ -118,7 +118,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   /** When the last attempt to load the keepers' code began, in ms. */
   #loadedAtMs = -Infinity;
   readonly #receipts: ReceiptSender;
-  readonly #batched = new BatchedCommands({
+  readonly #batched = new CommandCommitBatcher({
     tryAll: (run, answer, count) => this.#tryEvent(run, answer, count) === undefined,
     runOne: (run, answer) => this.#runEvent(run, answer),
   });

@@ -15,7 +15,7 @@ import type { Backup } from './backup/backup.ts';
 import { DeviceLinkServer } from './device-link-server.ts';
 import { requestDeviceLink } from './device-link-client.ts';
 import type { DeviceLinkClientPort } from './device-link-client.ts';
-import { lastBackupMs } from './backup/last-backup.ts';
+import { lastBackupMs } from './backup/last-backup-time.ts';
 import { IS_RESTORED, OUR_GROUP } from './me-agent.ts';
 import type { MeCommand } from './me-agent.ts';
 import type { Device } from './me-types.ts';

@@ -1,6 +1,6 @@
 /**
- * A lazy proxy for the files of a group: it serves `attach` and `file`, and loads `files.ts` at the first use. I/O
- * adapter.
+ * A lazy proxy for the files of a group: it serves `attach` and `file`, and loads `file-transfer-io-adapter.ts` at the
+ * first use. I/O adapter.
  */
 import { defer, EMPTY, from as eventually, mergeMap } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -12,7 +12,7 @@ import { lazily } from '../../base/util/lazy-import.ts';
 import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE } from './attachment.ts';
 import type { Attachment } from './attachment.ts';
 import { closed, gone, takenBack } from './file-errors.ts';
-import type { Files } from './files.ts';
+import type { Files } from './file-transfer-io-adapter.ts';
 import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './file-api-interfaces.ts';
 import type { FileSource } from './storage/file-store.ts';
 import { sourceOf } from './attach-input-checks.ts';
@@ -61,7 +61,7 @@ export interface FilesLimits {
 /** The default size up to which a file downloads automatically (our choice: a photo from a phone). */
 const LOADED_BYTES: number = 16 * 2 ** 20;
 
-const loadCode = /* @__PURE__ */ lazily(() => import('./files.ts'));
+const loadCode = /* @__PURE__ */ lazily(() => import('./file-transfer-io-adapter.ts'));
 
 /** The name of a group's folder. It derives from the group's name, which a protocol upgrade does not change. */
 export function folderNameOf(group: string): string {

@@ -14,9 +14,9 @@ import { appliesTo, DuplicateMessages, forkOrigin } from '../messages/duplicate-
 import type { GroupEvent, Message } from '../group-types.ts';
 import { idOf } from '../messages/message-log.ts';
 import type { MessageChange, Entry } from '../messages/message-log.ts';
-import { isUpgradeNotice } from '../lifecycle/upgrade-notice.ts';
+import { isUpgradeNotice } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import type { KnownPerson } from '../core/group-update-types.ts';
-import { OlderMessages } from './older-messages.ts';
+import { ScrollbackIterator } from './scrollback-iterator.ts';
 import { SenderResolver } from './sender-resolver.ts';
 import { CausalOrder, timeOfTie } from '../messages/causal-order.ts';
 import { Receipts } from '../messages/receipts.ts';
@@ -88,7 +88,7 @@ export class History<T> {
    * this group's log.
    */
   #pending: Stored<T>[] = [];
-  readonly #older = new OlderMessages();
+  readonly #older = new ScrollbackIterator();
   /**
    * Messages that arrived late, and sort before the start of the visible history. They become visible when the app asks
    * for older messages ({@link showOlder}).

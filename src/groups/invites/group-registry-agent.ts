@@ -12,7 +12,7 @@ import { refusalOf } from '../../pals/invite-table.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/group-credentials.ts';
 import type { GroupCredentials } from '../keys/group-credentials.ts';
-import { legacyInvites, forgetLegacyInvites } from './legacy-invites.ts';
+import { legacyInvites, forgetLegacyInvites } from './migrate-v1-saved-invites.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
 /** The name of the agent, run by every node, that saves the list of the node's groups and answers invited newcomers. */

@@ -3,4 +3,4 @@ export { PendingLeaves } from './pending-leaves.ts';
 // Re-exporting from `group-chunk.ts` makes bundlers keep the code that this entry shares with it in one chunk.
 export { runGroup } from '../group-chunk.ts';
 export { PredecessorGroups } from './predecessor-groups.ts';
-export { reportMissedUpgrades } from './missed-upgrade.ts';
+export { reportMissedUpgrades } from './report-members-not-upgraded.ts';

@@ -11,7 +11,7 @@ import type { Grant } from './grants.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent, Keeper, Person } from '../group-types.ts';
-import type { HandlePort } from '../api/group-handle-interfaces.ts';
+import type { HandlePort } from '../api/group-handle-ports.ts';
 import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';

@@ -7,7 +7,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { BLOCK } from './storage-blocks.ts';
-import { lowerBound, withNumber } from './sorted-entries.ts';
+import { lowerBound, withNumber } from './entry-binary-search-and-merge.ts';
 
 /**
  * Marks an app entry, which an app in the group writes to the message log. Such an entry is encoded as an edit of a

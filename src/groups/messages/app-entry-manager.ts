@@ -8,7 +8,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { AppEntryLog } from './app-entry-log.ts';
 import { numbersOf } from './storage-blocks.ts';
-import { lowerBound } from './sorted-entries.ts';
+import { lowerBound } from './entry-binary-search-and-merge.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { VoidQuota } from '../roles/void-quota.ts';

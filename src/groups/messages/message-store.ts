@@ -12,7 +12,7 @@ import { brokenKey } from './fork-repair.ts';
 import { floorKey } from './message-log.ts';
 import type { Entry, MessageLog } from './message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { UPGRADE_TEXT } from '../lifecycle/upgrade-notice.ts';
+import { UPGRADE_TEXT } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { Tombstones, TOMBSTONES } from './tombstones.ts';

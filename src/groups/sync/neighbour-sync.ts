@@ -8,7 +8,7 @@ import type { LocalAuthor } from '../core/local-author.ts';
 import type { BroadcastReceiver } from '../core/broadcast-receiver.ts';
 import type { EffectCollector } from '../core/effect-collector.ts';
 import type { ForkRepair } from '../messages/fork-repair.ts';
-import { GoodbyeTracker } from '../membership/goodbye-tracker.ts';
+import { GoodbyeTracker } from '../membership/own-goodbye-ack-tracker.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { receiptIn } from '../messages/receipts-from-version-vectors.ts';

@@ -7,7 +7,7 @@ import { unref } from '#platform';
 import type * as Y from 'yjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Companion } from '../../groups/api/group-handle-interfaces.ts';
+import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import type { Shared } from '../../groups/group-types.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
 import type { Replica } from '../../groups/sync/anti-entropy.ts';
@@ -19,8 +19,8 @@ import { DocumentOnDisk } from './document-on-disk.ts';
 import { MAX_KIND_CHARACTERS } from './ephemeral-message-kind.ts';
 import { mergeChanges } from './merge-updates.ts';
 import { nextPart } from './split-update.ts';
-import { draftKey } from './offline-draft.ts';
-import type { OfflineDraft } from './offline-draft.ts';
+import { draftKey } from './save-edits-while-disconnected.ts';
+import type { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
 /** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
@@ -196,7 +196,7 @@ export class DocumentReplica implements Companion {
     if (attached?.copy?.isBehind === true && summaryOf({ ...attached, doc })[1] !== summaryOf(attached)[1])
       throw this.#group.refusal('reader');
     if (attached !== undefined) return;
-    const draft = this.#group.companions.get(draftKey(doc, this.#name)) as OfflineDraft | undefined;
+    const draft = this.#group.companions.get(draftKey(doc, this.#name)) as DisconnectedEditSaver | undefined;
     if (draft?.isBehind === false) return draft.whenSaved();
     if (summaryOf({ doc, yjs: yjsOf(doc, this.copiesOfYjs) })[1] === this.#left.get(doc)) return;
     if (draft !== undefined) throw this.#group.refusal('reader');

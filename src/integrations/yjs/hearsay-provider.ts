@@ -9,7 +9,7 @@ import type { Group } from '../../groups/group-types.ts';
 import { AwarenessSync } from './awareness-sync.ts';
 import { DocumentReplica } from './document-replica.ts';
 import { awarenessOf } from './provider-awareness.ts';
-import { OfflineDraft } from './offline-draft.ts';
+import { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ProviderEmitter } from './provider-events.ts';
 import { yjsOf } from './find-yjs-library-copy.ts';
 
@@ -43,7 +43,7 @@ export class HearsayProvider extends ProviderEmitter {
   /**
    * Saves the app's edits to disk while the provider is disconnected from the group. `undefined` while it is connected.
    */
-  #draft: OfflineDraft | undefined;
+  #draft: DisconnectedEditSaver | undefined;
   /**
    * Resolves once the document has synced with the group. Replaced each time that `connect` reattaches the document.
    */
@@ -144,7 +144,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.disconnect();
   }
 
-  #join(draft: OfflineDraft): void {
+  #join(draft: DisconnectedEditSaver): void {
     draft.stop();
     this.#draft = undefined;
     this.#document = DocumentReplica.in(this.#group, this.#name);
@@ -171,7 +171,12 @@ export class HearsayProvider extends ProviderEmitter {
     if (!this.#isConnected) {
       if (!this.#isDestroyed && this.#draft === undefined) {
         this.#leave();
-        this.#draft = new OfflineDraft(this.#group, this.#name, this.doc, yjsOf(this.doc, this.#document.copiesOfYjs));
+        this.#draft = new DisconnectedEditSaver(
+          this.#group,
+          this.#name,
+          this.doc,
+          yjsOf(this.doc, this.#document.copiesOfYjs),
+        );
       }
       this.emit('status', [{ status: 'disconnected', connected: false }]);
       return this.emit('sync', [false]);

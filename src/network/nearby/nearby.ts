@@ -9,7 +9,7 @@ import type { Subscriber } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
 import { assertNever, HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
-import { nearbyAddress } from '../../transport/address/relay-address.ts';
+import { nearbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
 import type { Listening } from '../../transport/transport.ts';
 import { MAX_TAGS, readService, serviceOf } from './dns-sd-record.ts';
 import type { Announcement } from './dns-sd-record.ts';
@@ -19,7 +19,7 @@ import { loadMulticast, Mdns } from './mdns.ts';
 import { DiscoveryCore } from './discovery-core.ts';
 import type { NearbyEffect, NearbyInput } from './discovery-core.ts';
 import type { Nearby, NearbyPerson, NearbyPort } from './nearby-types.ts';
-import { PeopleSearch } from './people-search.ts';
+import { PalPairingSession } from './pal-pairing-session.ts';
 
 /** How long one subscription to `node.nearby$` searches the LAN for new people. */
 const SEARCH_MS: number = 10 * 60_000;
@@ -43,7 +43,7 @@ class MdnsNearby implements Nearby {
   readonly #core: DiscoveryCore;
   #mdns: Mdns | undefined;
   #own: OwnAnnouncement | undefined;
-  #search: { readonly search: PeopleSearch; readonly subscriber: Subscriber<readonly NearbyPerson[]> } | undefined;
+  #search: { readonly search: PalPairingSession; readonly subscriber: Subscriber<readonly NearbyPerson[]> } | undefined;
   #cancelTimer: () => void = () => undefined;
   /** The tail of the queue that serialises all opening and closing of sockets. */
   #last: Promise<void> = Promise.resolve();
@@ -89,7 +89,7 @@ class MdnsNearby implements Nearby {
   // Searching the LAN for new people to befriend, for `node.nearby$`.
 
   #searchPeople(subscriber: Subscriber<readonly NearbyPerson[]>): () => void {
-    const search = new PeopleSearch(this.#port);
+    const search = new PalPairingSession(this.#port);
     const begun = this.#serialize(async () => {
       await this.#open();
       await search.begin();

@@ -7,7 +7,7 @@ import { systemClock } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
-import { relayAddress, standbyAddress } from '../../transport/address/relay-address.ts';
+import { relayAddress, standbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
 import type { Connection, Listening, Transport } from '../../transport/transport.ts';
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
 import { TransferableConnection, READY } from './transferable-connection.ts';

@@ -7,8 +7,8 @@ import { topicOf } from '../../groups/keys/group-credentials.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
-import type { Link, NodeMetrics } from '../../base/metrics.ts';
-import { jsonOf } from '../../base/util/payload-text.ts';
+import type { Link, NodeMetrics } from '../../base/metrics-types.ts';
+import { jsonOf } from '../../base/util/format-payload-for-display.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { CONFIG_PEEK } from '../../wrapper/saved/peek-paths.ts';
 import type { App } from '../app-handle.ts';
@@ -16,7 +16,7 @@ import type { HearsayNode } from '../hearsay-node.ts';
 import { friendName } from './friend-display-name.ts';
 import { DeviceLinkPrompts } from './device-link-prompts.ts';
 import type { LinkAnswer } from './device-link-prompts.ts';
-import { NearbySession } from './nearby-session.ts';
+import { NearbyPeopleSearch } from './nearby-people-search.ts';
 import { MAX_REQUEST_BYTES } from './socket-path.ts';
 import { UP } from './control-socket-node-interface.ts';
 import type { ControlPort, PalOutlook } from './control-socket-node-interface.ts';
@@ -77,7 +77,7 @@ export class RequestHandler {
   readonly #port: ControlPort;
   readonly #node: HearsayNode;
   readonly #startedMs: number;
-  readonly #search: NearbySession;
+  readonly #search: NearbyPeopleSearch;
   readonly #linking: DeviceLinkPrompts;
 
   /**
@@ -87,7 +87,7 @@ export class RequestHandler {
   constructor(port: ControlPort, startedMs: number) {
     this.#port = port;
     this.#node = port.node;
-    this.#search = new NearbySession(port.node);
+    this.#search = new NearbyPeopleSearch(port.node);
     this.#linking = new DeviceLinkPrompts(port.node.me);
     this.#startedMs = startedMs;
   }

@@ -14,7 +14,7 @@ import { rumorId } from '../../marks/rumor-format.ts';
 import type { WrappedRun } from '../../wrapper/run-in-group-hook.ts';
 import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './app-message-codec.ts';
 import type { AppMessage } from './app-message-codec.ts';
-import { ownerOf } from './device-owners.ts';
+import { ownerOf } from './device-to-person-lookup.ts';
 
 /** An app's message as read from the group's log, with the device that signed it and that device's person. */
 export interface LoggedMessage extends AppMessage {

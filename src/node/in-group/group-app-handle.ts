@@ -8,7 +8,7 @@ import type { AgentEvent, WrappedObject } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import type { App, RunningApp } from '../app-handle.ts';
-import { callsOf } from '../object-calls.ts';
+import { callsOf } from '../replicated-method-stubs.ts';
 import { copyPlain } from '../deep-copy.ts';
 import type { InGroup } from '../run-options.ts';
 import { noConfig } from './app-log-view.ts';

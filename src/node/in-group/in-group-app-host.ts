@@ -7,7 +7,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { ruleOf } from '../../marks/define-marks.ts';
 import { audiences } from '../../wrapper/run-in-group-hook.ts';
 import type { Wrapped } from '../../wrapper/run-in-group-hook.ts';
-import { claim } from '../../wrapper/object/object-ownership.ts';
+import { claim } from '../../wrapper/object/one-agent-per-object-guard.ts';
 import { GroupAgentRunner } from './agent-runner.ts';
 import { AppLogView, notInGroups, TASK_WIRE } from './app-log-view.ts';
 import type { GroupRun, Receipt, Task } from './app-log-view.ts';

@@ -7,7 +7,7 @@ import type { Agent, Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn } from '../../marks/payload-cbor-codec.ts';
-import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
+import type { StaticSettings } from '../../wrapper/effects/wrapped-agent-effect-router.ts';
 import { checked } from '../../wrapper/object/call-codec.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { failure } from '../../wrapper/object/rollback-replay-object.ts';

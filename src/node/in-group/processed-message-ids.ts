@@ -3,8 +3,8 @@ import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { LoggedMessage } from './app-log-view.ts';
-import { adding, has, numbersIn, without } from './interval-sets.ts';
-import type { Ranges } from './interval-sets.ts';
+import { adding, has, numbersIn, without } from './processed-sequence-number-ranges.ts';
+import type { Ranges } from './processed-sequence-number-ranges.ts';
 
 /**
  * The key prefix of the saved values. An author's person id and a session (one start of the author's app) follow. The

@@ -1,7 +1,7 @@
 /**
  * One reader of a topic, with a queue of unread messages. A slow reader loses messages, and does not delay the others.
  */
-import type { TopicMessage } from './message.ts';
+import type { TopicMessage } from './topic-message-format.ts';
 import { UnreadQueue } from './unread-queue.ts';
 import type { UnreadLimits } from './unread-queue.ts';
 

@@ -2,7 +2,7 @@
  * Fans a topic's messages out to its readers. Messages that arrive while there is no reader are held for the next one.
  */
 import { Observable, Subject } from 'rxjs';
-import type { TopicMessage } from './message.ts';
+import type { TopicMessage } from './topic-message-format.ts';
 import { UnreadQueue } from './unread-queue.ts';
 import type { UnreadLimits } from './unread-queue.ts';
 

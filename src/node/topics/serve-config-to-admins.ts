@@ -4,7 +4,7 @@
  */
 import { fact, refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Path } from '../../base/agent.ts';
-import { readConfig } from '../../wrapper/runtime-config-access.ts';
+import { readConfig } from '../../wrapper/read-and-change-gossip-config.ts';
 
 /**
  * The path at which a peer reads the config. Every peer can reach it, but the watch is refused unless it is an admin.

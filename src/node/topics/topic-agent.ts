@@ -8,8 +8,8 @@ import type { RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';
-import { contentOf, invent, topicMarks } from './message.ts';
-import type { TopicMessage, TopicMarks } from './message.ts';
+import { contentOf, invent, topicMarks } from './topic-message-format.ts';
+import type { TopicMessage, TopicMarks } from './topic-message-format.ts';
 import { CONFIG_PATH, shownConfig } from './serve-config-to-admins.ts';
 
 /** The mark of the poke that asks the topic's agent to publish a message. Its data are a {@link PublishRequest}. */

@@ -16,7 +16,7 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import { encodeRumor, KNOWN_KINDS, parseRumor, rumorId } from '../../marks/rumor-format.ts';
-import type { PeerMetrics } from '../../base/metrics.ts';
+import type { PeerMetrics } from '../../base/metrics-types.ts';
 import type { RemoteSubscriber, RemoteAgents, RemoteWatch } from './remote-agent-interfaces.ts';
 import { Flooder } from './flooder.ts';
 import type { ReceivedRecord } from './flooder.ts';

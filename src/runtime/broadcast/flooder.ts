@@ -26,7 +26,7 @@ import {
 import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { PeerMetrics } from '../../base/metrics.ts';
+import type { PeerMetrics } from '../../base/metrics-types.ts';
 import { Slab } from '../../base/util/slab.ts';
 import {
   DELIVERED,

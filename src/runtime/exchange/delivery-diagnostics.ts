@@ -1,7 +1,7 @@
 /** Diagnostics for `app.explain` and metrics: which peers have a rumor, and why others do not. Sans-I/O. */
 import type { PeerExplanation, WhyNot } from '../../base/delivery-trace-types.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { PeerMetrics } from '../../base/metrics.ts';
+import type { PeerMetrics } from '../../base/metrics-types.ts';
 import type { Peer } from './peer-cursor-and-windows.ts';
 import type { TopicPeers } from './topic-peers.ts';
 import { Hold } from './rumor-table.ts';

@@ -8,7 +8,7 @@ import type { Database, Operation } from '../database/level-helpers.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { logKey, valueKey } from '../database/key-layout.ts';
 import { GrowableBuffer } from '../seen-log/growable-buffer.ts';
-import type { BatchPositions } from '../seen-log/batch-positions.ts';
+import type { BatchSequenceNumberAllocator } from '../seen-log/batch-sequence-number-allocator.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
 /**
@@ -37,7 +37,7 @@ export interface WriteBehindPort {
   readonly db: Database;
   /** Whether every write must survive a power cut. */
   readonly isSynced: boolean;
-  readonly sequence: BatchPositions;
+  readonly sequence: BatchSequenceNumberAllocator;
   readonly recover: Recover;
   /** The journal position of the first record that holds rumors, or `Infinity`. */
   rumorsFrom(): number;

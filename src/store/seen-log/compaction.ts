@@ -12,7 +12,7 @@ import type { LogPosition } from '../database/key-layout.ts';
 import type { SeenSet } from '../seen/seen-set.ts';
 import { TruncationPoints } from './truncation-points.ts';
 import type { SeenLog } from './seen-log.ts';
-import type { BatchPositions } from './batch-positions.ts';
+import type { BatchSequenceNumberAllocator } from './batch-sequence-number-allocator.ts';
 
 const loadMerging = /* @__PURE__ */ lazily(() => import('./merge-batches.ts'));
 
@@ -71,7 +71,7 @@ export interface SeenLogCompactionPort {
   readonly db: Database;
   readonly log: SeenLog;
   readonly seen: SeenSet;
-  readonly sequence: BatchPositions;
+  readonly sequence: BatchSequenceNumberAllocator;
   readonly limits: NodeLimits;
   readonly now: () => number;
   /** Saves a value of the node itself, not of an agent, with the next group commit. */

@@ -12,12 +12,12 @@ import { addLink } from './commands/link-device.ts';
 import { addMe } from './commands/backup.ts';
 import { addNode } from './commands/id-status-peers.ts';
 import { addPals } from './commands/pals.ts';
-import { addService } from './commands/service.ts';
+import { addService } from './commands/print-systemd-unit.ts';
 import type { Simulator } from './commands/sim.ts';
-import { addStore } from './commands/store.ts';
+import { addStore } from './commands/inspect-store.ts';
 import { addUp } from './commands/up.ts';
-import { note, showsColours } from './terminal.ts';
-import type { Terminal } from './terminal.ts';
+import { note, showsColours } from './terminal-output.ts';
+import type { Terminal } from './terminal-output.ts';
 
 const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 

@@ -1,6 +1,6 @@
 /** Draws a link as a QR code in the terminal. */
-import { showsColours, styled } from './terminal.ts';
-import type { Terminal } from './terminal.ts';
+import { showsColours, styled } from './terminal-output.ts';
+import type { Terminal } from './terminal-output.ts';
 
 /** The width of the blank border that scanners need around a QR code, in modules (the code's squares). */
 const MARGIN = 2;

@@ -1,6 +1,6 @@
 /** Graceful shutdown of a long-running command on SIGINT, SIGTERM or SIGHUP. */
-import { note } from './terminal.ts';
-import type { Terminal } from './terminal.ts';
+import { note } from './terminal-output.ts';
+import type { Terminal } from './terminal-output.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 

@@ -12,8 +12,8 @@ import type { Random } from '../../base/random.ts';
 import { DiscreteEventQueue } from './event-queue.ts';
 import { graphOf } from './graph-stats.ts';
 import type { Graph } from './graph-stats.ts';
-import { Latencies } from './latencies.ts';
-import type { LatencyOptions } from './latencies.ts';
+import { OverlayLatencyModel } from './overlay-latency-model.ts';
+import type { LatencyOptions } from './overlay-latency-model.ts';
 import { INPUT_CODES, newNode } from './overlay-node-types.ts';
 import type { Actor, NodeIndex, SimulatedNode } from './overlay-node-types.ts';
 import { TraceHash } from './trace-hash.ts';
@@ -37,7 +37,7 @@ export class SimulatedNetwork {
   readonly #nodes: SimulatedNode[] = [];
   readonly #byPeer = new Map<PeerId, SimulatedNode>();
   readonly #queue = new DiscreteEventQueue();
-  readonly #latencies: Latencies;
+  readonly #latencies: OverlayLatencyModel;
   readonly #lossRandom: Random;
   readonly #cutRandom: Random;
   #isCut = false;
@@ -45,7 +45,7 @@ export class SimulatedNetwork {
   constructor(options: SimulatedNetworkOptions) {
     this.options = options;
     this.random = seededRandom(options.seed);
-    this.#latencies = new Latencies(options, this.random.fork('latency'));
+    this.#latencies = new OverlayLatencyModel(options, this.random.fork('latency'));
     this.#lossRandom = this.random.fork('loss');
     this.#cutRandom = this.random.fork('cut');
   }

@@ -2,4 +2,4 @@
 export { MemoryNetwork } from '../../transport/memory-transport.ts';
 export type { MemoryNetworkOptions, Schedule } from '../../transport/memory-transport.ts';
 export { transportCompliance } from './transport-compliance.ts';
-export type { ComplianceCase, TransportUnderTest } from './compliance-case.ts';
+export type { ComplianceCase, TransportUnderTest } from './compliance-test-harness.ts';

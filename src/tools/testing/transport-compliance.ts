@@ -12,8 +12,8 @@ import {
   numbered,
   numberOf,
   complianceCase,
-} from './compliance-case.ts';
-import type { ComplianceCase, ConnectionPair, CaseTools } from './compliance-case.ts';
+} from './compliance-test-harness.ts';
+import type { ComplianceCase, ConnectionPair, CaseTools } from './compliance-test-harness.ts';
 
 /**
  * The requirements for a transport, as cases for any test runner. They are independent, so they may run in any order,

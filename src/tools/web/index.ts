@@ -5,4 +5,4 @@
 export { friendPage } from './server/friend-page.ts';
 export { showPage } from './server/start-page-server.ts';
 export type { PageOptions, ShownPage } from './server/start-page-server.ts';
-export type { ShownApp } from './app-observer.ts';
+export type { ShownApp } from './gossip-app-observer.ts';

@@ -1,7 +1,7 @@
 /** Renders any app's payload as text of bounded length, for the web page. */
 import { Buffer } from '#platform';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { payloadText, plainTextOf } from '../../base/util/payload-text.ts';
+import { payloadText, plainTextOf } from '../../base/util/format-payload-for-display.ts';
 
 /** The most characters of one message that a page gets. */
 const MAX_SHOWN = 2_000;

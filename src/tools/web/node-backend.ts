@@ -19,11 +19,11 @@ import { changeRole, leaveGroup } from '../../node/control/role-changes.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
-import type { MessageArchive } from './message-archive.ts';
-import { AppObserver } from './app-observer.ts';
-import type { ShownApp } from './app-observer.ts';
+import type { SavedGossipMessages } from './saved-gossip-messages.ts';
+import { GossipAppObserver } from './gossip-app-observer.ts';
+import type { ShownApp } from './gossip-app-observer.ts';
 import { GroupListObserver } from './group-list-observer.ts';
-import { observeNode } from './activity-log-writer.ts';
+import { observeNode } from './link-and-pal-event-feed.ts';
 import { leftOutText } from './group-texts.ts';
 import type {
   PageCommand,
@@ -33,7 +33,7 @@ import type {
   BackupDownload,
   PageSource,
 } from './page-protocol.ts';
-import type { DisplayNames } from './display-names.ts';
+import type { DisplayNames } from './display-name-agent.ts';
 import { personViewsOf, personIdsOf } from './person-views.ts';
 import { ViewModel } from './view-model.ts';
 import type { FixedFields } from './view-model.ts';
@@ -59,7 +59,7 @@ export interface NodeBackendOptions {
 export class NodeBackend implements PageSource {
   readonly model: ViewModel;
   readonly #given: NodeBackendOptions;
-  readonly #app: AppObserver;
+  readonly #app: GossipAppObserver;
   readonly #groups: GroupListObserver;
   readonly #subscription: Subscription;
   readonly #interval: ReturnType<typeof setInterval>;
@@ -78,7 +78,7 @@ export class NodeBackend implements PageSource {
       { me: this.#me, app: app.name, canPractise: false, ...frame },
       (peer) => this.#persons.get(peer) ?? peer,
     );
-    this.#app = new AppObserver(node.id, app, this.model, frame?.beyond !== undefined);
+    this.#app = new GossipAppObserver(node.id, app, this.model, frame?.beyond !== undefined);
     this.#groups = new GroupListObserver(node, this.model);
     this.#subscription = observeNode(node, this.model);
     // Close this backend when the node closes, since a closed node answers no queries.
@@ -108,8 +108,11 @@ export class NodeBackend implements PageSource {
     return this.model.read(listener);
   }
 
-  /** Shows the gossip messages archived in earlier runs, and archives new ones. See {@link AppObserver.useArchive}. */
-  useArchive(archive: MessageArchive): void {
+  /**
+   * Shows the gossip messages archived in earlier runs, and archives new ones. See {@link
+   * GossipAppObserver.useArchive}.
+   */
+  useArchive(archive: SavedGossipMessages): void {
     this.#app.useArchive(archive);
   }
 

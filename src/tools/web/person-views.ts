@@ -1,6 +1,6 @@
 /** Builds the web page's list of people from a node's pals, links, and the metrics of one app. */
 import type { PeerId } from '../../base/ids.ts';
-import type { PeerMetrics } from '../../base/metrics.ts';
+import type { PeerMetrics } from '../../base/metrics-types.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { PersonView } from './page-protocol.ts';
 

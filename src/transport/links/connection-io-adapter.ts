@@ -5,7 +5,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
-import { isRelayAddress } from '../address/relay-address.ts';
+import { isRelayAddress } from '../address/relay-and-lan-url-paths.ts';
 import { SecureChannel } from '../channel/channel.ts';
 import type { ChannelListener } from '../channel/channel.ts';
 import { handshakeError } from '../channel/failure-reasons.ts';

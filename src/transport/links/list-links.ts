@@ -1,8 +1,8 @@
 /** Per-link statistics, for metrics and status output. */
 import type { PeerId } from '../../base/ids.ts';
-import type { Link } from '../../base/metrics.ts';
+import type { Link } from '../../base/metrics-types.ts';
 import { parseAddress } from '../address/address.ts';
-import { pathSuffixIn } from '../address/relay-address.ts';
+import { pathSuffixIn } from '../address/relay-and-lan-url-paths.ts';
 import type { OpenLink } from './link-effects.ts';
 import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 

@@ -8,7 +8,7 @@ import type { Caller, UdpSender } from './source-address-validation.ts';
 import type { Certificate } from './certificate.ts';
 import { openNative } from './node-datachannel-endpoint.ts';
 import type { Library } from './node-datachannel-endpoint.ts';
-import { ignore, LOOPBACK, LoopbackProxy } from './loopback-proxy.ts';
+import { ignore, LOOPBACK, EndpointUdpProxy } from './listener-to-endpoint-udp-proxy.ts';
 import { StunResponder } from './stun.ts';
 import type { UdpSockets } from './udp-sockets.ts';
 
@@ -28,7 +28,7 @@ export class UdpMultiplexer {
   readonly #validator: AddressValidator;
   readonly #stun = new StunResponder();
   /** For each caller's source address, the UDP proxy that forwards its packets to its native WebRTC endpoint. */
-  readonly #proxies = new Map<string, LoopbackProxy>();
+  readonly #proxies = new Map<string, EndpointUdpProxy>();
   /** The current listener's handlers. Undefined after the listener has closed, while its connections stay open. */
   reception: InboundHandlers | undefined;
   readonly #onEmpty: () => void;
@@ -77,7 +77,7 @@ export class UdpMultiplexer {
 
   #open(caller: Caller): void {
     const key = keyOf(caller);
-    const proxy = new LoopbackProxy(caller, {
+    const proxy = new EndpointUdpProxy(caller, {
       toCaller: (packet) => this.#sockets.send(packet, caller),
       ready: () => this.#receive(proxy),
       over: () => {
@@ -88,7 +88,7 @@ export class UdpMultiplexer {
     this.#proxies.set(key, proxy);
   }
 
-  #receive(proxy: LoopbackProxy): void {
+  #receive(proxy: EndpointUdpProxy): void {
     const { host, relayPath } = proxy.caller;
     if (this.reception === undefined) return proxy.end();
     const { onConnection, onVisitor } = this.reception;
@@ -107,7 +107,7 @@ export class UdpMultiplexer {
    * Opens a local WebRTC endpoint, bound to loopback, for the dialling peer whose packets `proxy` forwards.
    * @returns the connection, or `undefined` if the system lacks the resources
    */
-  #connect(proxy: LoopbackProxy, onOpen: (connection: Connection) => void): Connection | undefined {
+  #connect(proxy: EndpointUdpProxy, onOpen: (connection: Connection) => void): Connection | undefined {
     const { certificate, key } = this.certificate;
     const { host, called, name, password } = proxy.caller;
     const config = {

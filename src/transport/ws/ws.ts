@@ -15,7 +15,7 @@ import { expect } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { parseAddress } from '../address/address.ts';
 import type { Address } from '../address/address.ts';
-import { pathSuffixIn } from '../address/relay-address.ts';
+import { pathSuffixIn } from '../address/relay-and-lan-url-paths.ts';
 import { handshakeError, isNotHearsay } from '../channel/failure-reasons.ts';
 import { firstToAnswer } from '../happy-eyeballs.ts';
 import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable } from '../transport.ts';

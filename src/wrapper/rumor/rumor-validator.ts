@@ -11,7 +11,7 @@ import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipCore } from '../core/core.ts';
 import type { Input, Verdict } from '../core/inputs-and-effects.ts';
 import { NEVER } from '../core/rumor-routing-decisions.ts';
-import { COUNTED } from '../effects/host-effects.ts';
+import { COUNTED } from '../effects/core-to-host-effects.ts';
 import { readQuarantine } from '../saved/quarantine-entries.ts';
 import type { SavedRumor } from '../saved/quarantine-entries.ts';
 import { readBody } from './decode-body.ts';

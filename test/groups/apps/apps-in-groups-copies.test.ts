@@ -4,7 +4,7 @@ import type { Grant } from '../../../src/groups/membership/grants.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import type { Agent } from '../../../src/index.ts';
-import { ownerOf } from '../../../src/node/in-group/device-owners.ts';
+import { ownerOf } from '../../../src/node/in-group/device-to-person-lookup.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { V2MembershipLog } from '../../../src/groups/membership/v2/v2-membership-log.ts';
 import { V2Roster } from '../../../src/groups/membership/v2/v2-roster.ts';
-import { MAX_ADMITTED } from '../../../src/groups/membership/v2/evaluation.ts';
+import { MAX_ADMITTED } from '../../../src/groups/membership/v2/members-from-statements.ts';
 import { signed } from '../../../src/groups/keys/group-crypto.ts';
 import { decodeV2Statement } from '../../../src/groups/membership/v2/statement-wire.ts';
 import { CREATION, MAX_PER_GRANT } from '../../../src/groups/membership/statement-types.ts';

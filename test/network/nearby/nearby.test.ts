@@ -11,7 +11,7 @@ import { readService } from '../../../src/network/nearby/dns-sd-record.ts';
 import type { Announcement } from '../../../src/network/nearby/dns-sd-record.ts';
 import { blindedIdOf } from '../../../src/network/nearby/blinded-ids.ts';
 import { loadMulticast, Mdns } from '../../../src/network/nearby/mdns.ts';
-import { nearbyAddress } from '../../../src/transport/address/relay-address.ts';
+import { nearbyAddress } from '../../../src/transport/address/relay-and-lan-url-paths.ts';
 import { spawnFixture } from '../../support/child.ts';
 
 const open: HearsayNode[] = [];

@@ -3,7 +3,7 @@ import { readDouble } from '../../../src/store/database/level-helpers.ts';
 import type { Database, Operation } from '../../../src/store/database/level-helpers.ts';
 import { withoutChecksum } from '../../../src/store/database/checksum.ts';
 import { RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
-import { BatchPositions } from '../../../src/store/seen-log/batch-positions.ts';
+import { BatchSequenceNumberAllocator } from '../../../src/store/seen-log/batch-sequence-number-allocator.ts';
 
 type Put = Extract<Operation, { type: 'put' }>;
 
@@ -35,7 +35,7 @@ function slowDatabase(refused: (error: unknown) => void = () => undefined): {
   const port = {
     db: { batch } as unknown as Database,
     isSynced: false,
-    sequence: new BatchPositions(() => 0),
+    sequence: new BatchSequenceNumberAllocator(() => 0),
     recover: () => Promise.resolve(),
     refused,
     rumorsFrom: () => 0,

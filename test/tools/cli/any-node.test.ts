@@ -5,7 +5,7 @@ import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { createNode, defineMarks, fact, withGossip } from '../../../src/index.ts';
 import type { Agent, NodeEvent } from '../../../src/index.ts';
-import { gossiper } from '../../../src/node/topics/text-line-agent.ts';
+import { gossiper } from '../../../src/node/topics/cli-text-message-agent.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { run } from './command.ts';
 import { directory, newDir } from './processes.ts';

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { createNode } from '../../../src/index.ts';
 import type { Group } from '../../../src/index.ts';
-import { jsonOf } from '../../../src/base/util/payload-text.ts';
+import { jsonOf } from '../../../src/base/util/format-payload-for-display.ts';
 import { GroupObserver } from '../../../src/tools/web/group-observer.ts';
 import { ViewModel } from '../../../src/tools/web/view-model.ts';
 import { next } from '../../support/nodes.ts';

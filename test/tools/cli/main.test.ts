@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { plainJson, printable } from '../../../src/tools/cli/terminal.ts';
+import { plainJson, printable } from '../../../src/tools/cli/terminal-output.ts';
 import { run } from './command.ts';
 
 test('JSON on a terminal has no character that the terminal could act on, and means the same', () => {

@@ -6,7 +6,7 @@ import { seededRandom } from '../../../src/base/random.ts';
 import type { SimulatedNode } from '../../../src/tools/sim/overlay-node-types.ts';
 import { componentSizes } from '../../../src/tools/sim/graph-stats.ts';
 import { simulate } from '../../../src/tools/sim/index.ts';
-import { Latencies } from '../../../src/tools/sim/latencies.ts';
+import { OverlayLatencyModel } from '../../../src/tools/sim/overlay-latency-model.ts';
 import { addHonest } from '../../../src/tools/sim/honest-node.ts';
 import { SimulatedNetwork } from '../../../src/tools/sim/simulated-network.ts';
 import type { SimulatedNetworkOptions } from '../../../src/tools/sim/simulated-network.ts';
@@ -130,7 +130,7 @@ describe('links', () => {
   });
 
   test('a link has a latency from the range, always the same both ways', () => {
-    const latencies = new Latencies({ latencyMs: [20, 100], jitterShare: 0 }, seededRandom(1));
+    const latencies = new OverlayLatencyModel({ latencyMs: [20, 100], jitterShare: 0 }, seededRandom(1));
     const all = Array.from({ length: 500 }, (_, node) => latencies.ofLink(0, node + 1));
     expect(Math.min(...all)).toBeGreaterThanOrEqual(20);
     expect(Math.max(...all)).toBeLessThanOrEqual(100);

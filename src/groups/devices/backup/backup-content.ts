@@ -3,7 +3,7 @@
  * (docs/protocol/backup.md). All of it is read from the node's database and written to it, so no group has to run.
  */
 import * as z from 'zod/mini';
-import type { BackedUpFiles } from '../../attachments/backed-up-files.ts';
+import type { BackedUpFiles } from '../../attachments/file-backup-and-restore.ts';
 import {
   credentialsOf,
   idOfGroup,
@@ -23,7 +23,7 @@ import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { block, blockedIn } from '../../../pals/block-list.ts';
 import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
-import { savedPals, toEffect } from '../../../pals/pals-effects.ts';
+import { savedPals, toEffect } from '../../../pals/core-to-agent-effects.ts';
 import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
 import { BOOK_KEY } from '../../../network/peers/addresses/address-manager.ts';
 import { seededRandom } from '../../../base/random.ts';

@@ -8,8 +8,8 @@
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import { readOwnFiles, writeOwnFiles } from '../../attachments/backed-up-files.ts';
-import type { GroupOnDisk, LeftOutFile } from '../../attachments/backed-up-files.ts';
+import { readOwnFiles, writeOwnFiles } from '../../attachments/file-backup-and-restore.ts';
+import type { GroupOnDisk, LeftOutFile } from '../../attachments/file-backup-and-restore.ts';
 import { idOfGroup, topicOf } from '../../keys/group-credentials.ts';
 import { FOLDER, GROUP, GROUPS } from '../../invites/group-registry-agent.ts';
 import type { SavedGroup } from '../../invites/group-registry-agent.ts';
@@ -20,7 +20,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { markApp } from '../agent-is-app-flags.ts';
+import { markApp } from '../user-app-registry.ts';
 import { changesOf, readApps } from './app-state-in-backup.ts';
 import type { PauseApp } from './app-state-in-backup.ts';
 import {
@@ -38,7 +38,7 @@ import type { BackupContent, NodeOnDisk, EncodedValues } from './backup-content.
 import { bytesOf, decryptBackup, encryptBackup } from './backup-file.ts';
 import { admitOffline, membersOf } from './admit-device-to-stopped-group.ts';
 import { badBackup, makeWords } from './backup-passphrase.ts';
-import { LAST_BACKUP_KEY } from './last-backup.ts';
+import { LAST_BACKUP_KEY } from './last-backup-time.ts';
 import { IS_RESTORED, ME, TRUST } from '../me-agent.ts';
 import { writeName } from '../user-name.ts';
 

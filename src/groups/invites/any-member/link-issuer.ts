@@ -14,7 +14,7 @@ import { TOKEN_BYTES } from '../../../pals/messages.ts';
 import { idOfGroup } from '../../keys/group-credentials.ts';
 import type { PeerContact } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
-import type { LinkOptions } from '../../api/group-handle-interfaces.ts';
+import type { LinkOptions } from '../../api/group-handle-ports.ts';
 import type { AnyHandle } from '../../lifecycle/open-group-registry.ts';
 import { refusalOf } from '../../api/refusal-errors.ts';
 import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';

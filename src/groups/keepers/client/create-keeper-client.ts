@@ -1,7 +1,7 @@
 /** Builds the parts of a group's keeper client that a page loads on demand, and connects them to the group's core. */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import { Uploads } from '../redaction/upload-index.ts';
+import { Uploads } from '../redaction/uploaded-message-index.ts';
 import { hashOfItem } from '../server/item-hash.ts';
 import { FormerKeepers } from './former-keepers.ts';
 import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';

@@ -2,4 +2,4 @@
 export { createKeeperClient } from './create-keeper-client.ts';
 export { StoreRequests } from './store-requests.ts';
 export { KeeperFiles } from '../../attachments/keeper-files.ts';
-export { redact } from '../redaction/redact.ts';
+export { redact } from '../redaction/redact-chain-range.ts';

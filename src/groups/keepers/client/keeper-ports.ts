@@ -4,7 +4,7 @@ import type { GroupUpdate } from '../../core/group-update-types.ts';
 import type { Keyring } from '../../keys/group-crypto.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { AntiEntropy } from '../../sync/anti-entropy.ts';
-import type { Redacted, Redaction } from '../redaction/upload-index.ts';
+import type { Redacted, Redaction } from '../redaction/uploaded-message-index.ts';
 import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
 import type { Post, Put } from '../server/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';

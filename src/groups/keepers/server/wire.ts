@@ -117,7 +117,7 @@ export interface Put {
 
 /**
  * A request to overwrite a stored item of a chain, which is allowed even if the store is read-only. Only the item's
- * uploader may send it: see uploader-proof.ts.
+ * uploader may send it: see uploader-id-commitment.ts.
  */
 export interface Replacement {
   readonly shelf: string;

@@ -6,7 +6,7 @@ import * as z from 'zod/mini';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
-import { orElse } from '../../../base/util/zod-fallback-value.ts';
+import { orElse } from '../../../base/util/zod-default-on-error.ts';
 import type { SignedV1Statement, V1Statement } from './v1-roster.ts';
 import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
 import { hash, natural } from '../../messages/wire.ts';

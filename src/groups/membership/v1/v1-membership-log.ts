@@ -1,6 +1,6 @@
 /** The membership log of group protocol v1, as this device sees it and adds to it (docs/protocol/appendix-v1.md). */
 import type { PeerId } from '../../../base/ids.ts';
-import { v1NameOf } from '../../../marks/v1-display-names.ts';
+import { v1NameOf } from '../../../marks/sanitize-user-names-for-v1.ts';
 import type { Grant } from '../grants.ts';
 import type { MembershipLog, OwnProfile } from '../membership-log.ts';
 import { V1Roster } from './v1-roster.ts';

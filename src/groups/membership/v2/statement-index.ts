@@ -1,6 +1,6 @@
 /**
- * An index of the statements of group protocol v2 by the grant that they were signed under, for `evaluation.ts`.
- * Sans-I/O.
+ * An index of the statements of group protocol v2 by the grant that they were signed under, for
+ * `members-from-statements.ts`. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION, QUOTAS } from '../statement-types.ts';

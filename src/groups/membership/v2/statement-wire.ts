@@ -4,7 +4,7 @@ import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
-import { orElse } from '../../../base/util/zod-fallback-value.ts';
+import { orElse } from '../../../base/util/zod-default-on-error.ts';
 import { BOX_KEY_BYTES } from '../../keys/sealed-box.ts';
 import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
 import { CREATION, MAX_REPLACED, MAX_PER_GRANT } from '../statement-types.ts';

@@ -6,7 +6,7 @@ import type { KeyRules } from '../../keys/key-access.ts';
 import { BaseRoster } from '../base-roster.ts';
 import { personAt } from '../membership-state.ts';
 import type { EvaluatedGrant } from '../membership-state.ts';
-import { hasRoom, evaluateV2 } from './evaluation.ts';
+import { hasRoom, evaluateV2 } from './members-from-statements.ts';
 import { StatementIndex } from './statement-index.ts';
 import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
 import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';

@@ -4,7 +4,7 @@
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { SignedStatement } from '../statement-types.ts';
-import type { V3State } from './evaluation.ts';
+import type { V3State } from './members-from-statements.ts';
 import { groupBy } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 import { isForgettable, isRemoval } from './per-person-evaluation.ts';

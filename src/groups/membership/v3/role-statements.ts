@@ -7,13 +7,13 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { MembershipLog, MemberRole } from '../membership-log.ts';
 import type { InvitePolicy, Statement } from '../statement-types.ts';
 import type { RoleTerms } from './signing-permissions.ts';
-import type { V3State } from './evaluation.ts';
+import type { V3State } from './members-from-statements.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
 import { V3RoleView } from './v3-role-view.ts';
 import type { LastOf } from './v3-role-view.ts';
 import { bodyFor } from './statement-wire.ts';
-import { withTerms } from './charters.ts';
+import { withTerms } from './build-charter-or-succession.ts';
 import { kindOf, QUOTAS } from './per-person-evaluation.ts';
 
 export class RoleStatements {

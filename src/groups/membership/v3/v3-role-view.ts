@@ -4,7 +4,7 @@ import type { SuccessionProposal, MemberRole, Roles } from '../membership-log.ts
 import { lastOf as lastMessageIn } from '../membership-state.ts';
 import type { InvitePolicy, Positions, SignedStatement, Succession } from '../statement-types.ts';
 import type { RoleTerms } from './signing-permissions.ts';
-import type { V3State } from './evaluation.ts';
+import type { V3State } from './members-from-statements.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
 import { bodyFor } from './statement-wire.ts';

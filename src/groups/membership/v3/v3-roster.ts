@@ -11,7 +11,7 @@ import { lastOf } from '../membership-state.ts';
 import type { EvaluatedGrant } from '../membership-state.ts';
 import { CREATION, MAX_REPLACED } from '../statement-types.ts';
 import type { Add, Forget, NewSecret, ProfileStatement, Removal, SignedStatement } from '../statement-types.ts';
-import { MAX_CLAIMS, MAX_GRANTS, V3State } from './evaluation.ts';
+import { MAX_CLAIMS, MAX_GRANTS, V3State } from './members-from-statements.ts';
 import { keepsToForget } from './garbage-collection.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';

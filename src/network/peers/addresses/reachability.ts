@@ -1,6 +1,6 @@
 /** Classifies this node's reachability for `node.reach`, with advice in plain words for the user. */
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
-import { isRelayAddress } from '../../../transport/address/relay-address.ts';
+import { isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
 
 /** The result of requesting a port mapping, which only a listening node does. `shared`: carrier-grade NAT. */
 export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed' | 'shared';

@@ -15,7 +15,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { PrivateNetwork } from '../../../transport/address/address.ts';
-import { pathSuffixIn } from '../../../transport/address/relay-address.ts';
+import { pathSuffixIn } from '../../../transport/address/relay-and-lan-url-paths.ts';
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;

@@ -7,7 +7,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { NodeMessage } from './messages.ts';
-import type { PeerSession } from './session.ts';
+import type { PeerOpenRequests } from './per-peer-open-requests.ts';
 
 export interface BarriersPort {
   readonly clock: Clock;
@@ -16,7 +16,7 @@ export interface BarriersPort {
   barrier(done: () => void): void;
   send(peer: PeerId, message: NodeMessage): void;
   /** A flush barrier, this node's request that the peer confirm all earlier messages, has completed or failed. */
-  ended(peer: PeerId, session: PeerSession): void;
+  ended(peer: PeerId, session: PeerOpenRequests): void;
 }
 
 export class FlushBarriers {
@@ -30,7 +30,7 @@ export class FlushBarriers {
    * Asks the peer to confirm that it has processed all earlier messages. Calls `done` once it has, or with
    * `HEARSAY_TIMEOUT` after `pokeTimeoutMs`.
    */
-  ask(peer: PeerId, session: PeerSession, done: (error?: HearsayError) => void): void {
+  ask(peer: PeerId, session: PeerOpenRequests, done: (error?: HearsayError) => void): void {
     const number = session.number();
     const { pokeTimeoutMs } = this.#port.limits;
     const finish = (error?: HearsayError): void => {
@@ -56,7 +56,7 @@ export class FlushBarriers {
    * Handles a peer's Barrier message, which asks this node to confirm that it has processed all earlier messages. If
    * another arrives before the acknowledgement, one acknowledgement covers both.
    */
-  asked(peer: PeerId, session: PeerSession, number: number): void {
+  asked(peer: PeerId, session: PeerOpenRequests, number: number): void {
     session.asked = number;
     session.isDrained = false;
     if (!session.isDraining) this.#drain(peer, session);
@@ -66,7 +66,7 @@ export class FlushBarriers {
    * Waits until this node has processed the events that were queued before a peer's Barrier message. Only one such wait
    * runs at a time, however many Barriers the peer sends.
    */
-  #drain(peer: PeerId, session: PeerSession): void {
+  #drain(peer: PeerId, session: PeerOpenRequests): void {
     const number = session.asked;
     session.isDraining = true;
     this.#port.barrier(() => {
@@ -82,7 +82,7 @@ export class FlushBarriers {
    * Acknowledges the peer's Barrier message if it is time to: the events queued before it are processed, and this
    * node's watches on the peer are answered.
    */
-  check(peer: PeerId, session: PeerSession): void {
+  check(peer: PeerId, session: PeerOpenRequests): void {
     const { asked } = session;
     if (asked === undefined || !session.isDrained || [...session.watches.values()].some(({ answered }) => !answered))
       return;
@@ -94,7 +94,7 @@ export class FlushBarriers {
    * Handles a BarrierAck, by which the peer confirms that it has processed everything before one of this node's Barrier
    * messages. It covers all earlier Barriers too.
    */
-  answered(session: PeerSession, number: number): void {
+  answered(session: PeerOpenRequests, number: number): void {
     if (!session.barriers.has(number)) return;
     for (const [each, barrier] of [...session.barriers]) {
       if (!barrier.answered) this.#port.barrier(() => barrier.finish());

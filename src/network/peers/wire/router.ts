@@ -16,8 +16,8 @@ import { FactWriter } from './fact-writer.ts';
 import type { LinkSender } from './fact-writer.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from './messages.ts';
 import type { NodeMessage } from './messages.ts';
-import { PeerSession } from './session.ts';
-import type { OutgoingPoke, WatchMessage } from './session.ts';
+import { PeerOpenRequests } from './per-peer-open-requests.ts';
+import type { OutgoingPoke, WatchMessage } from './per-peer-open-requests.ts';
 import type { TopicNames } from './blinded-topic-names.ts';
 
 export interface MessageRouterPort {
@@ -61,7 +61,7 @@ const MAX_RECORDS_PER_LINK = 1_000;
 
 export class MessageRouter {
   readonly #port: MessageRouterPort;
-  readonly #sessions = new Map<PeerId, PeerSession>();
+  readonly #sessions = new Map<PeerId, PeerOpenRequests>();
   readonly #barriers: FlushBarriers;
   #closed = false;
 
@@ -240,7 +240,7 @@ export class MessageRouter {
     this.#sessions.clear();
   }
 
-  #received(peer: PeerId, session: PeerSession, message: NodeMessage): void {
+  #received(peer: PeerId, session: PeerOpenRequests, message: NodeMessage): void {
     switch (message.type) {
       case 'Watch':
         return this.#onWatch(peer, session, message);
@@ -287,7 +287,7 @@ export class MessageRouter {
     }
   }
 
-  #onWatch(peer: PeerId, session: PeerSession, watch: WatchMessage): void {
+  #onWatch(peer: PeerId, session: PeerOpenRequests, watch: WatchMessage): void {
     const { sub } = watch;
     if (session.subscribers.has(sub) || session.refused.has(sub))
       return this.#port.misbehaved(peer, 'subscription-number-in-use');
@@ -296,7 +296,7 @@ export class MessageRouter {
     this.#serve(peer, session, watch);
   }
 
-  #serve(peer: PeerId, session: PeerSession, watch: WatchMessage): void {
+  #serve(peer: PeerId, session: PeerOpenRequests, watch: WatchMessage): void {
     const { sub, topic, path } = watch;
     const wasRefused = session.refused.delete(sub);
     session.backlog ??= new FactBacklog(this.#port.limits.maxQueuedBytes);
@@ -336,7 +336,7 @@ export class MessageRouter {
    */
   #onPoke(
     peer: PeerId,
-    session: PeerSession,
+    session: PeerOpenRequests,
     { number, topic, mark, payload }: Extract<NodeMessage, { type: 'Poke' }>,
   ): void {
     if (session.pokesServed >= this.#port.limits.maxPendingPokes)
@@ -349,13 +349,13 @@ export class MessageRouter {
     });
   }
 
-  #onRecord(peer: PeerId, session: PeerSession, record: Uint8Array): void {
+  #onRecord(peer: PeerId, session: PeerOpenRequests, record: Uint8Array): void {
     session.records += 1;
     if (session.records > MAX_RECORDS_PER_LINK + session.finds) this.#port.misbehaved(peer, 'too-many-records');
     else this.#port.record(peer, record);
   }
 
-  #onWatchAck(peer: PeerId, session: PeerSession, sub: number, refused: string): void {
+  #onWatchAck(peer: PeerId, session: PeerOpenRequests, sub: number, refused: string): void {
     const watch = session.watches.get(sub);
     if (watch === undefined) return;
     // Once the peer has refused a watch, the local watcher is not told of further refusals, even on a new link. It is
@@ -370,7 +370,7 @@ export class MessageRouter {
     this.#tidy(peer, session);
   }
 
-  #onKick(peer: PeerId, session: PeerSession, sub: number, reason: string): void {
+  #onKick(peer: PeerId, session: PeerOpenRequests, sub: number, reason: string): void {
     const watch = session.watches.get(sub);
     if (watch === undefined) return;
     session.watches.delete(sub);
@@ -379,7 +379,7 @@ export class MessageRouter {
     this.#tidy(peer, session);
   }
 
-  #pokeAnswered(peer: PeerId, session: PeerSession, number: number, refused: string | undefined): void {
+  #pokeAnswered(peer: PeerId, session: PeerOpenRequests, number: number, refused: string | undefined): void {
     const poke = session.pokes.get(number);
     if (poke === undefined) return;
     session.pokes.delete(number);
@@ -403,17 +403,17 @@ export class MessageRouter {
     if (!this.#closed) this.#port.links.send(peer, encodeMessage(message));
   }
 
-  #session(peer: PeerId): PeerSession {
+  #session(peer: PeerId): PeerOpenRequests {
     let session = this.#sessions.get(peer);
     if (session === undefined) {
-      session = new PeerSession();
+      session = new PeerOpenRequests();
       this.#sessions.set(peer, session);
     }
     return session;
   }
 
   /** Requests a link to the peer. Repeated for each new watch and poke until the link is up. */
-  #wants(peer: PeerId, session: PeerSession): void {
+  #wants(peer: PeerId, session: PeerOpenRequests): void {
     if (session.wanted && session.up) return;
     session.wanted = true;
     this.#port.want(peer, true);
@@ -423,7 +423,7 @@ export class MessageRouter {
    * Tells the connection manager that the link to the peer is no longer needed, if this node has no open poke or watch
    * there. Also drops the peer's state once there is neither a link nor a watch, poke or barrier in either direction.
    */
-  #tidy(peer: PeerId, session: PeerSession): void {
+  #tidy(peer: PeerId, session: PeerOpenRequests): void {
     const wanted = session.pokes.size > 0 || [...session.watches.values()].some((watch) => !watch.refused);
     if (!wanted && session.wanted) {
       session.wanted = false;

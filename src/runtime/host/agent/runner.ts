@@ -12,8 +12,8 @@ import type {
   ReadRumor,
   Report,
 } from '../../../base/agent.ts';
-import { isPromise, isStream } from '../../../base/handler-result-guards.ts';
-import type { Stream } from '../../../base/handler-result-guards.ts';
+import { isPromise, isStream } from '../../../base/agent-effects-type-guards.ts';
+import type { Stream } from '../../../base/agent-effects-type-guards.ts';
 import type { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { SavedAgent } from '../../../store/store.ts';

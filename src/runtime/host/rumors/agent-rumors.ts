@@ -15,7 +15,7 @@ import type { Explanation, PeerExplanation, Trace } from '../../../base/delivery
 import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { giveBack } from '../../../base/util/buffer-pool.ts';
-import type { PeerMetrics } from '../../../base/metrics.ts';
+import type { PeerMetrics } from '../../../base/metrics-types.ts';
 import { randomHashKey } from '../../../store/seen/random-hash-key.ts';
 import type { SavedAgent } from '../../../store/store.ts';
 import { overloaded } from '../agent/errors.ts';

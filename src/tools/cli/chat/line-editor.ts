@@ -3,7 +3,7 @@
  */
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline';
 import type { Interface } from 'node:readline';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 
 export class LineEditor {

@@ -5,7 +5,7 @@ import { from, lastValueFrom, mergeMap } from 'rxjs';
 import { attachmentsIn } from '../../../groups/files/attachment.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
 import type { ChatGroup } from '../../../node/control/chat-command-group-api.ts';
-import { payloadText } from '../../../base/util/payload-text.ts';
+import { payloadText } from '../../../base/util/format-payload-for-display.ts';
 
 /**
  * The most unsaved attachments that the chat remembers for `/save`. If a file's name is taken, `/save` appends a

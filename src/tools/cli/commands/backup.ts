@@ -16,10 +16,10 @@ import { homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { formatTime } from '../chat/format-time.ts';
 import { ask, isRunning, startCommandFor } from '../control-client.ts';
-import { changeName, currentName, saveName, readName } from '../display-name.ts';
+import { changeName, currentName, saveName, readName } from '../saved-user-display-name.ts';
 import { writeNewFile } from '../create-private-file.ts';
-import { line, note, print, printable } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { line, note, print, printable } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 import { idOf } from './id-status-peers.ts';
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { groupProtocolOption, homeDirOption, hostOption, jsonOption, portOption } from '../shared-command-options.ts';
 import type { ChatOptions } from '../chat/chat.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../terminal-output.ts';
 
 export function addChat(program: Command, terminal: Terminal, failed: () => void): void {
   program

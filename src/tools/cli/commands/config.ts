@@ -12,8 +12,8 @@ import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { UP } from '../../../node/control/control-socket-node-interface.ts';
 import type { ConfigTarget } from '../../../node/control/protocol.ts';
-import { print, printable } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { print, printable } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
 

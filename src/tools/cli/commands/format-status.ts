@@ -1,8 +1,8 @@
 /** Formats the output of `hearsay status`: the whole node on one screen. */
-import type { AppMetrics, Link } from '../../../base/metrics.ts';
+import type { AppMetrics, Link } from '../../../base/metrics-types.ts';
 import type { PalOutlook } from '../../../node/control/control-socket-node-interface.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
-import { printable } from '../terminal.ts';
+import { printable } from '../terminal-output.ts';
 import { settingText } from './config.ts';
 
 /** The most pals that the status lists. Those with the earliest next dial come first (our choice: one screen). */

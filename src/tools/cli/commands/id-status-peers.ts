@@ -8,8 +8,8 @@ import { homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask, startCommandFor } from '../control-client.ts';
 import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
-import { print } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { print } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { relationText } from './pals.ts';
 import { statusLines } from './format-status.ts';
 

@@ -5,8 +5,8 @@ import { homeDirOption, jsonOption, parseNumber } from '../shared-command-option
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { showCode } from '../qr-code.ts';
-import { note, print } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { note, print } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1_000;
 const MAX_DAYS = 30;

@@ -13,11 +13,11 @@ import { hostOption, homeDirOption, jsonOption, portOption } from '../shared-com
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
-import { saveName, readName } from '../display-name.ts';
+import { saveName, readName } from '../saved-user-display-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';
-import { note, print } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { note, print } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 import { newDeviceText } from './backup.ts';
 

@@ -6,8 +6,8 @@ import type { Greeted, NearbyPerson } from '../../../network/nearby/nearby-types
 import { homeDirOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
-import { line, note, printable } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { line, note, printable } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 
 const POLL_MS = 1_000;

@@ -5,8 +5,8 @@ import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { isMeantAsLink } from '../../../node/control/socket-path.ts';
 import type { PalRelation, PalRow } from '../../../node/control/request-handler.ts';
-import { note, print, printable } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { note, print, printable } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { addNearby } from './nearby.ts';
 
 export function addPals(program: Command, terminal: Terminal): void {

@@ -14,8 +14,8 @@ import {
 import type { Scenario, SimulateOptions, SimulationResult } from '../../sim/index.ts';
 import { reportLines } from '../../sim/report.ts';
 import { jsonOption, parseNumber, parseNumbers } from '../shared-command-options.ts';
-import { note, print, showsColours } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { note, print, showsColours } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { textOf } from '../input-text-decoding.ts';
 
 /** Runs a scenario, in this thread or another. */

@@ -9,7 +9,7 @@ import {
   parsePass,
   portOption,
 } from '../shared-command-options.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../terminal-output.ts';
 import type { UpOptions } from '../up/options.ts';
 
 const AUDIENCES = ['anybody', 'pals', 'targets', 'mutuals'] as const;

@@ -11,7 +11,7 @@ import { friendPage } from '../../web/server/friend-page.ts';
 import { DEFAULT_CHAT } from '../../web/default-gossip-app.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen-options.ts';
-import { readName } from '../display-name.ts';
+import { readName } from '../saved-user-display-name.ts';
 import { passwordOf, textOf } from '../input-text-decoding.ts';
 import { MAX_PERIOD_S } from './settings-agent.ts';
 

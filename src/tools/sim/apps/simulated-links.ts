@@ -5,7 +5,7 @@
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
-import type { Link } from '../../../base/metrics.ts';
+import type { Link } from '../../../base/metrics-types.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 import { VERSION } from '../../../transport/channel/version-negotiation.ts';
 import { LOST } from '../../../transport/link-core/inputs-and-effects.ts';

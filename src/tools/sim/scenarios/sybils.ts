@@ -6,7 +6,7 @@ import { FreeRiderDetector } from '../../../runtime/exchange/free-riders.ts';
 import type { Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { MinHeap } from '../min-heap.ts';
-import { Latencies } from '../latencies.ts';
+import { OverlayLatencyModel } from '../overlay-latency-model.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { grownNetwork } from './scenario-setup.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
@@ -34,7 +34,7 @@ export function runSybils(options: ScenarioOptions): ScenarioOutcome<SybilsFigur
   const network = grownNetwork({ ...options, nodes }, SETTLE_CYCLES);
   const random = network.random.fork('sybils');
   const isHonest = pickHonest(nodes, options.nodes, random);
-  const floods = new Floods(network, isHonest, new Latencies(network.options, random.fork('latency')));
+  const floods = new Floods(network, isHonest, new OverlayLatencyModel(network.options, random.fork('latency')));
   const reaches: number[] = [];
   for (let minute = 1; minute <= cycles; minute += 1) {
     reaches.push(floods.run(random) / options.nodes);
@@ -76,10 +76,10 @@ interface ReceiveStats {
 class Floods {
   readonly honest: readonly NodeIndex[];
   readonly #network: SimulatedNetwork;
-  readonly #latencies: Latencies;
+  readonly #latencies: OverlayLatencyModel;
   readonly #stats: ReadonlyMap<NodeIndex, ReceiveStats>;
 
-  constructor(network: SimulatedNetwork, isHonest: readonly boolean[], latencies: Latencies) {
+  constructor(network: SimulatedNetwork, isHonest: readonly boolean[], latencies: OverlayLatencyModel) {
     this.#network = network;
     this.#latencies = latencies;
     this.honest = isHonest.flatMap((yes, node) => (yes ? node : []));

@@ -11,9 +11,9 @@ import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { NodeOptions } from '../../../node/options.ts';
 import { parseInvite } from '../../../pals/invite-link.ts';
-import { gossiper } from '../../../node/topics/text-line-agent.ts';
-import { MessageArchive } from '../message-archive.ts';
-import { DisplayNames } from '../display-names.ts';
+import { gossiper } from '../../../node/topics/cli-text-message-agent.ts';
+import { SavedGossipMessages } from '../saved-gossip-messages.ts';
+import { DisplayNames } from '../display-name-agent.ts';
 import { NodeBackend } from '../node-backend.ts';
 import { DEFAULT_CHAT } from '../default-gossip-app.ts';
 import { App, listenToKeys } from './app.tsx';
@@ -228,7 +228,7 @@ async function start(): Promise<NodeBackend> {
     friendPage: () => Promise.resolve(`${location.origin}/`),
   });
   await names.start(() => shown.refreshSoon());
-  shown.useArchive(await MessageArchive.open(node, app.name));
+  shown.useArchive(await SavedGossipMessages.open(node, app.name));
   return shown;
 }
 

@@ -7,12 +7,12 @@ import type { App } from '../../../node/app-handle.ts';
 import { PAGE } from '../../../node/control/control-socket-node-interface.ts';
 import type { PageAddress } from '../../../node/control/control-socket-node-interface.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import { gossiper } from '../../../node/topics/text-line-agent.ts';
-import { MessageArchive } from '../message-archive.ts';
+import { gossiper } from '../../../node/topics/cli-text-message-agent.ts';
+import { SavedGossipMessages } from '../saved-gossip-messages.ts';
 import { pageFiles } from './static-files.ts';
-import type { ShownApp } from '../app-observer.ts';
+import type { ShownApp } from '../gossip-app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
-import { DisplayNames } from '../display-names.ts';
+import { DisplayNames } from '../display-name-agent.ts';
 import { NodeBackend } from '../node-backend.ts';
 import { KEY, pageAgent } from './access-key-agent.ts';
 import { serve } from './page-server.ts';
@@ -76,14 +76,14 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
   const source = new NodeBackend({ node, app, names, frame: { canPractise: true }, friendPage });
   const shown = new DemoModeToggle(node, source, app.name, practise && node.pals.mutuals().length === 0);
   let keyStore: App | undefined;
-  let archive: MessageArchive | undefined;
+  let archive: SavedGossipMessages | undefined;
   let newAddress: (() => PageAddress) | undefined;
   const end = async (): Promise<void> => {
     await Promise.all([shown.close(), names.close(), own?.close(), keyStore?.close(), archive?.close()]);
   };
   try {
     await names.start(() => source.refreshSoon());
-    archive = await MessageArchive.open(node, app.name);
+    archive = await SavedGossipMessages.open(node, app.name);
     source.useArchive(archive);
     const files = await pageFiles('page');
     keyStore = await node.run(

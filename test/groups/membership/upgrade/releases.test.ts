@@ -1,6 +1,6 @@
 /** `upgrade()` beside real nodes of the releases that do not speak group protocol v3. */
 import { expect, test } from '@jest/globals';
-import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/upgrade-notice.ts';
+import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/protocol-upgrade-chat-message.ts';
 import { startNode } from '../../../../src/node/node.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { FIRST, SECOND, versionOf } from '../../../support/version.ts';

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
-import { JoinStages } from '../../../../src/groups/api/join-stages.ts';
+import { CallsAwaitingAdmission } from '../../../../src/groups/api/calls-awaiting-admission.ts';
 import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import { createNode, MemoryNetwork } from '../../../../src/index.ts';
 import type { Group, HearsayNode, NodeOptions } from '../../../../src/index.ts';
@@ -150,13 +150,13 @@ test('a take-back deletes the file of a merged message that still waits to be sa
   const path = await his.file(photo).path();
   await his.send(photo);
   // As if no member had brought Bob up to date yet.
-  const { sendPending: sendPendingCopies } = JoinStages.prototype;
-  JoinStages.prototype.sendPending = () => Promise.resolve();
+  const { sendPending: sendPendingCopies } = CallsAwaitingAdmission.prototype;
+  CallsAwaitingAdmission.prototype.sendPending = () => Promise.resolve();
   try {
     await bob.accept(await hers.invite(), { as: 'trip' });
     await his.takeBack(his.history[0]!.id);
   } finally {
-    JoinStages.prototype.sendPending = sendPendingCopies;
+    CallsAwaitingAdmission.prototype.sendPending = sendPendingCopies;
   }
   expect([existsSync(path), his.history]).toEqual([false, []]);
 }, 60_000);

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { OutgoingFact } from '../../../../src/runtime/host/subscriptions/outgoing-fact.ts';
 import { encodeMessage } from '../../../../src/network/peers/wire/messages.ts';
-import { PeerSession } from '../../../../src/network/peers/wire/session.ts';
+import { PeerOpenRequests } from '../../../../src/network/peers/wire/per-peer-open-requests.ts';
 import { ANN, BOB, RouterPair, TOPIC } from '../../../support/router-pair.ts';
 
 let pair: RouterPair;
@@ -336,7 +336,7 @@ describe('a peer that breaks the protocol', () => {
 });
 
 test('after 2^32 - 1, numbers start again at 0 and skip those in use', () => {
-  const session = new PeerSession(2 ** 32 - 3);
+  const session = new PeerOpenRequests(2 ** 32 - 3);
   const watch = { topic: TOPIC, path: '/p', watcher: pair.watcher('w'), answered: true, refused: false };
   expect(session.number()).toBe(2 ** 32 - 2);
   session.watches.set(2 ** 32 - 1, watch);

@@ -8,7 +8,7 @@ import type { Role } from '../../../../groups/group-types.ts';
 import { unheardText } from '../../group-texts.ts';
 import type { PersonView } from '../../page-protocol.ts';
 import { autoGroupCreatedMs } from '../../default-gossip-app.ts';
-import { reasonOf } from './delivery-reasons.ts';
+import { reasonOf } from './undelivered-message-explanations.ts';
 import { myRole, RoleOf } from './roles.tsx';
 import {
   all,

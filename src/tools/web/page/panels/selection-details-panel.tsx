@@ -8,10 +8,10 @@ import { HopIndicator } from '../graph/hop-indicator.tsx';
 import { othersIn } from '../conversations.ts';
 import { startEditing } from '../chat/composer.tsx';
 import { isHeld, show, shown } from '../graph/propagation-playback.ts';
-import { reasonOf } from './delivery-reasons.ts';
-import type { DeliveryReason } from './delivery-reasons.ts';
+import { reasonOf } from './undelivered-message-explanations.ts';
+import type { DeliveryReason } from './undelivered-message-explanations.ts';
 import { attempt, demoGraph, config, friendOf, message, nameOf, people, person, conversation } from '../state.ts';
-import { DemoStory } from '../graph/demo-story.tsx';
+import { DemoGossipExplanation } from '../graph/demo-gossip-explanation.tsx';
 import { UndeliveredRow } from './undelivered-row.tsx';
 import { heat, list, time } from '../format.ts';
 
@@ -50,7 +50,7 @@ function AboutMessage({ message }: { readonly message: MessageView }): VNode {
         <Origin message={message} />
         {message.group === undefined ? <Friends message={message} /> : <Members message={message} />}
       </ol>
-      {!message.mine && <DemoStory message={message} />}
+      {!message.mine && <DemoGossipExplanation message={message} />}
       {message.mine && message.group !== undefined && <OwnMessageActions message={message} group={message.group} />}
     </section>
   );

@@ -1,6 +1,6 @@
 /** A row of the details panel: why some peers have not received a message, with a button for the remedy. */
 import type { VNode } from 'preact';
-import type { DeliveryReason } from './delivery-reasons.ts';
+import type { DeliveryReason } from './undelivered-message-explanations.ts';
 import { attempt, nameOf } from '../state.ts';
 import { list } from '../format.ts';
 

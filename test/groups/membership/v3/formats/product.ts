@@ -19,7 +19,7 @@ import { keysFrom, writeGroupPart } from '../../../../../src/groups/invites/any-
 import { granting, keyGrantIn, redemption } from '../../../../../src/groups/invites/any-member/link-statements.ts';
 import { idOf } from '../../../../../src/groups/messages/message-log.ts';
 import type { EventOutcome } from '../../../../../src/groups/core/event-outcome.ts';
-import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/own-item-encryption.ts';
+import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/replaceable-item-encryption.ts';
 import { hashOfMessage, Keyring, signed, type EnvelopeUse } from '../../../../../src/groups/keys/group-crypto.ts';
 import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/broadcast-registry.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';

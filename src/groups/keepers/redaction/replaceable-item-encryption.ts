@@ -1,12 +1,12 @@
 /**
- * Encrypts items so that a keeper lets only this device replace them, and recognises such items. `uploader-proof.ts`
- * has the keeper's check.
+ * Encrypts items so that a keeper lets only this device replace them, and recognises such items.
+ * `uploader-id-commitment.ts` has the keeper's check.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { hashOfItem } from '../server/item-hash.ts';
-import { isUploadedBy, nonceOf } from '../server/uploader-proof.ts';
+import { isUploadedBy, nonceOf } from '../server/uploader-id-commitment.ts';
 import type { ChainKeys } from '../client/remote-store-state.ts';
 import { unwrap, wrap } from './replaceable-item.ts';
 import type { Unwrapped } from './replaceable-item.ts';

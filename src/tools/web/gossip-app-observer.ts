@@ -9,7 +9,7 @@ import type { Trace } from '../../base/delivery-trace-types.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { GossipApp } from '../../node/app-handle.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { MessageArchive } from './message-archive.ts';
+import type { SavedGossipMessages } from './saved-gossip-messages.ts';
 import type { HopView, MessageView } from './page-protocol.ts';
 import { hopKey } from './view-model.ts';
 import type { ViewModel } from './view-model.ts';
@@ -31,7 +31,7 @@ const MAX_EARLY = 1_000;
 /** The number of recent messages whose delivery states are refreshed when pals, links or the config change. */
 const RECENT = 20;
 
-export class AppObserver {
+export class GossipAppObserver {
   readonly #our: PeerId;
   readonly #app: ShownApp;
   readonly #model: ViewModel;
@@ -43,7 +43,7 @@ export class AppObserver {
   readonly #early = new Map<string, HopView>();
   readonly #changed = new Set<string>();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #archive: MessageArchive | undefined;
+  #archive: SavedGossipMessages | undefined;
 
   /** @param seesAll whether another source reports every transmission to the view model, as the demo does */
   constructor(our: PeerId, app: ShownApp, model: ViewModel, seesAll: boolean) {
@@ -67,7 +67,7 @@ export class AppObserver {
   }
 
   /** Shows the archived messages from earlier runs, and archives new ones from now on. */
-  useArchive(archive: MessageArchive): void {
+  useArchive(archive: SavedGossipMessages): void {
     this.#archive = archive;
     const since = [...this.#model.messages.values()].filter(({ group }) => group === undefined);
     for (const entry of archive.entries) this.#model.message({ ...entry, fates: [], ...this.#explained(entry.id) });

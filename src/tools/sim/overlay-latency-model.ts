@@ -13,7 +13,7 @@ export interface LatencyOptions {
   readonly jitterShare: number;
 }
 
-export class Latencies {
+export class OverlayLatencyModel {
   readonly #options: LatencyOptions;
   readonly #seed: number;
   readonly #random: Random;

@@ -1,14 +1,14 @@
 /** Persistence for a Yjs document whose provider is disconnected. */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Companion } from '../../groups/api/group-handle-interfaces.ts';
+import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import type { Yjs } from './find-yjs-library-copy.ts';
 import { DocumentOnDisk } from './document-on-disk.ts';
 import { mergeChanges } from './merge-updates.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
 /**
- * The key of a document's {@link OfflineDraft}, which saves its edits while it is disconnected, in the map
+ * The key of a document's {@link DisconnectedEditSaver}, which saves its edits while it is disconnected, in the map
  * `group.companions`. A group waits for the objects in that map before it closes.
  */
 export function draftKey({ guid }: Y.Doc, name: string): string {
@@ -20,7 +20,7 @@ export function draftKey({ guid }: Y.Doc, name: string): string {
  * the document is opened again. Edits that the user makes in the reader role must not reach the group, so this class
  * saves a copy of the document without them.
  */
-export class OfflineDraft implements Companion {
+export class DisconnectedEditSaver implements Companion {
   readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #key: string;

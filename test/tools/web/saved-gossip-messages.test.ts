@@ -1,9 +1,9 @@
 /** What a page still knows after a restart. */
 import { expect, test } from '@jest/globals';
 import { firstValueFrom, Subject } from 'rxjs';
-import { MessageArchive } from '../../../src/tools/web/message-archive.ts';
-import type { ArchivedMessage } from '../../../src/tools/web/message-archive.ts';
-import { DisplayNames } from '../../../src/tools/web/display-names.ts';
+import { SavedGossipMessages } from '../../../src/tools/web/saved-gossip-messages.ts';
+import type { ArchivedMessage } from '../../../src/tools/web/saved-gossip-messages.ts';
+import { DisplayNames } from '../../../src/tools/web/display-name-agent.ts';
 import { befriend, newRemains, TestNetwork } from '../../support/nodes.ts';
 
 const message = (number: number): ArchivedMessage => ({
@@ -20,7 +20,7 @@ test('after each restart, a diary has the latest 150 messages in order', async (
   let written = 0;
   for (const more of [160, 1, 0]) {
     const node = await network.node('ann', {}, remains);
-    const diary = await MessageArchive.open(node, 'talk');
+    const diary = await SavedGossipMessages.open(node, 'talk');
     const kept = Math.min(150, written);
     expect(diary.entries).toEqual(Array.from({ length: kept }, (_, i) => message(written - kept + i)));
     for (const end = written + more; written < end; written += 1) diary.append({ ...message(written), fates: [] });

@@ -5,7 +5,7 @@
  */
 import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
 
-export interface ForwardedPort {
+export interface CrossGroupFileCopierPort {
   readonly files: Pick<LazyGroupFiles, 'take'>;
   /** Whether a message of this device has the file, and is not taken back. */
   isSentHere(file: string): boolean;
@@ -21,8 +21,8 @@ export interface ForwardedPort {
  */
 const COMING_MS = 30_000;
 
-export class ForwardedFiles {
-  readonly #port: ForwardedPort;
+export class CrossGroupFileCopier {
+  readonly #port: CrossGroupFileCopierPort;
   readonly #copying = new Map<string, Promise<void>>();
   /**
    * The files that will be copied into this group once another of the node's groups has downloaded them, each with the
@@ -30,7 +30,7 @@ export class ForwardedFiles {
    */
   readonly #awaited = new Map<string, number>();
 
-  constructor(port: ForwardedPort) {
+  constructor(port: CrossGroupFileCopierPort) {
     this.#port = port;
   }
 

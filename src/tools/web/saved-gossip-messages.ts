@@ -26,7 +26,7 @@ const agent: Agent = {
   onPeek: (_path, { saved }) => [...saved.values()],
 };
 
-export class MessageArchive {
+export class SavedGossipMessages {
   readonly #agent: App;
   readonly #app: string;
   /** The messages archived before this run, oldest first. */
@@ -40,8 +40,8 @@ export class MessageArchive {
   }
 
   /** @param app the name of the app whose messages are archived */
-  static async open(node: HearsayNode, app: string): Promise<MessageArchive> {
-    return new MessageArchive(await node.run(NAME, agent), app);
+  static async open(node: HearsayNode, app: string): Promise<SavedGossipMessages> {
+    return new SavedGossipMessages(await node.run(NAME, agent), app);
   }
 
   append({ id, at, text, mine, hops, from }: MessageView): void {

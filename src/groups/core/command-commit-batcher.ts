@@ -14,7 +14,7 @@ type Run = (core: GroupCore) => void;
 /** Called without arguments once an event is on disk, or with the reason why it was refused or failed. */
 export type CommandAnswer = (refused?: string, error?: Error) => void;
 
-export interface BatchedCommandsPort {
+export interface CommandCommitBatcherPort {
   /**
    * Runs a batch of commands as one event of the group's core.
    * @param count the number of commands in the batch
@@ -24,11 +24,11 @@ export interface BatchedCommandsPort {
   runOne(run: Run, answer: CommandAnswer): void;
 }
 
-export class BatchedCommands {
-  readonly #port: BatchedCommandsPort;
+export class CommandCommitBatcher {
+  readonly #port: CommandCommitBatcherPort;
   #waiting: { readonly run: Run; readonly answer: CommandAnswer }[] = [];
 
-  constructor(port: BatchedCommandsPort) {
+  constructor(port: CommandCommitBatcherPort) {
     this.#port = port;
   }
 

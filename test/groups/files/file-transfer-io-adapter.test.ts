@@ -9,7 +9,7 @@ import { firstValueFrom } from 'rxjs';
 import { concat } from '../../../src/base/util/concat.ts';
 import type { Attachment } from '../../../src/groups/files/attachment.ts';
 import { CHUNK_BYTES, HASHES, lengthOf } from '../../../src/groups/files/chunk-layout-and-hashes.ts';
-import { Files } from '../../../src/groups/files/files.ts';
+import { Files } from '../../../src/groups/files/file-transfer-io-adapter.ts';
 import { openFileStore } from '../../../src/groups/files/storage/folder-store.ts';
 import { LazyGroupFiles } from '../../../src/groups/files/lazy-group-files.ts';
 import type { FileProgress, FilesPort, GroupFile } from '../../../src/groups/files/file-api-interfaces.ts';

@@ -21,7 +21,7 @@ const ADMISSION_MS = 5_000;
 type Stage = 'switching' | 'joining' | 'ready';
 
 /** The part of a group's handle that joining needs. */
-export interface JoinStagesHost {
+export interface CallsAwaitingAdmissionHost {
   readonly name: string;
   readonly shell: GroupShell | undefined;
   readonly isReader: boolean;
@@ -31,7 +31,7 @@ export interface JoinStagesHost {
   after(delayMs: number): Observable<void>;
 }
 
-export class JoinStages<T> {
+export class CallsAwaitingAdmission<T> {
   /**
    * The handle's progress in entering the group: `switching` while its I/O adapter is replaced, `joining` until this
    * device is a member, and otherwise `ready`. Completes when the group closes.
@@ -42,14 +42,14 @@ export class JoinStages<T> {
    * newcomer fetches.
    */
   isLive = false;
-  readonly #group: JoinStagesHost;
+  readonly #group: CallsAwaitingAdmissionHost;
   readonly #reported: MemberAndSyncState;
   readonly #view: HistoryView<T>;
   readonly #heartbeats: Pick<PresenceDriver, 'beat'>;
   #sendingPending: Promise<void> | undefined;
 
   constructor(
-    group: JoinStagesHost,
+    group: CallsAwaitingAdmissionHost,
     reported: MemberAndSyncState,
     view: HistoryView<T>,
     heartbeats: Pick<PresenceDriver, 'beat'>,

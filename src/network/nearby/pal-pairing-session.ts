@@ -7,7 +7,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { nearbyAddress } from '../../transport/address/relay-address.ts';
+import { nearbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
 import { pairingHashes } from './blinded-ids.ts';
 import { COMMAND, pairingAgent, NEARBY } from './pairing-agent.ts';
 import { Pairing } from './pairing.ts';
@@ -27,7 +27,7 @@ interface Waiting {
   reject(error: Error): void;
 }
 
-export class PeopleSearch {
+export class PalPairingSession {
   readonly #port: NearbyPort;
   readonly #pairing: Pairing;
   readonly #ended = new ReplaySubject<void>(1);

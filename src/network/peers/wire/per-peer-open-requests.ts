@@ -47,7 +47,7 @@ export interface OutgoingBarrier {
  * This node's open watches, pokes and flush barriers with one peer, in both directions. The session exists while there
  * is a link or an open request.
  */
-export class PeerSession {
+export class PeerOpenRequests {
   up = false;
   wanted = false;
   readonly watches: Map<number, OutgoingWatch> = new Map();

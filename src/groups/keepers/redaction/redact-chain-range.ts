@@ -9,9 +9,9 @@ import { REPLACE } from '../server/wire.ts';
 import { readItem } from '../client/chain-format.ts';
 import { chainWith } from '../../keys/keeper-store-keys.ts';
 import { blanked } from './erase-content-in-delta.ts';
-import { openOwn, sealOwn } from './own-item-encryption.ts';
-import type { OwnItem } from './own-item-encryption.ts';
-import type { Redacted, Redaction } from './upload-index.ts';
+import { openOwn, sealOwn } from './replaceable-item-encryption.ts';
+import type { OwnItem } from './replaceable-item-encryption.ts';
+import type { Redacted, Redaction } from './uploaded-message-index.ts';
 
 type Links = Pick<SharedKeeperConnections, 'read' | 'poke'>;
 

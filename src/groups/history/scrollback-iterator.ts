@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from '../messages/message-log.ts';
 import { timeOfTie } from '../messages/causal-order.ts';
 
-export class OlderMessages {
+export class ScrollbackIterator {
   /** Each author's messages, sorted by number, which is also their order in the group. */
   readonly lines: Map<PeerId, Entry[]> = new Map<PeerId, Entry[]>();
 

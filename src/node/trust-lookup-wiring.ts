@@ -6,7 +6,7 @@ import type { Trust } from '../base/agent.ts';
 import { APP_TRUST, ME } from '../groups/devices/me-agent.ts';
 import type { MeHandle } from '../groups/devices/me-handle.ts';
 import type { PeopleLookup } from '../pals/pals-handle.ts';
-import { trustOf } from '../pals/trust-lookup.ts';
+import { trustOf } from '../pals/block-and-label-lookup.ts';
 import type { Registers } from '../base/trust-settings-crdt.ts';
 
 export function createTrust(

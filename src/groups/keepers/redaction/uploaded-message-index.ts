@@ -4,7 +4,8 @@
  * touch the uploads of others.
  *
  * This file indexes those uploads, to find the items that may hold a message. The index outlives restarts and key
- * rotations. It also schedules the redactions (`redact.ts`), one at a time for each keeper. It is synchronous.
+ * rotations. It also schedules the redactions (`redact-chain-range.ts`), one at a time for each keeper. It is
+ * synchronous.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { TokenBucket } from '../../../base/util/token-bucket.ts';
@@ -12,7 +13,7 @@ import { idOf } from '../../messages/message-log.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
 import type { Upload } from '../client/remote-store-state.ts';
 import { erasableIn } from './erase-content-in-delta.ts';
-import { sealOwn } from './own-item-encryption.ts';
+import { sealOwn } from './replaceable-item-encryption.ts';
 
 /**
  * The key prefix of each saved {@link Span}, an entry of the index of this device's uploads. A store id and the span's

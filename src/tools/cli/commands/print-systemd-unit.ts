@@ -5,8 +5,8 @@ import { expect } from '../../../base/errors.ts';
 import { expectPersonName } from '../../../node/options.ts';
 import { hostOption, parseNumber } from '../shared-command-options.ts';
 import { isPort, listenOptions, MAX_PORT } from '../listen-options.ts';
-import { line, note } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { line, note } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 
 interface ServiceOptions {
   readonly port: number;

@@ -21,20 +21,20 @@ const DTLS_HANDSHAKE = 22;
  */
 const DTLS_RESEND_MS = 50;
 
-export interface LoopbackProxyPort {
+export interface EndpointUdpProxyPort {
   toCaller(packet: Buffer): void;
   /** Called when the proxy's socket is bound, so that the local WebRTC endpoint behind the proxy can be opened. */
   ready(): void;
   over(): void;
 }
 
-export class LoopbackProxy {
+export class EndpointUdpProxy {
   readonly caller: Caller;
   /** The connection to the dialling peer. It is set once a local WebRTC endpoint has been opened for that peer. */
   connection: DataConnection | undefined;
   isOpen = false;
   isOver = false;
-  readonly #port: LoopbackProxyPort;
+  readonly #port: EndpointUdpProxyPort;
   readonly #socket: Socket;
   readonly #timeout: NodeJS.Timeout;
   /** The loopback UDP port of the local WebRTC endpoint behind this proxy, learned from the first packet it sends. */
@@ -43,7 +43,7 @@ export class LoopbackProxy {
   #packet: Buffer;
   #hasResent = false;
 
-  constructor(caller: Caller, port: LoopbackProxyPort) {
+  constructor(caller: Caller, port: EndpointUdpProxyPort) {
     this.caller = caller;
     this.#port = port;
     this.#packet = caller.packet;

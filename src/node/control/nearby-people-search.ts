@@ -8,7 +8,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts';
 
-export class NearbySession {
+export class NearbyPeopleSearch {
   readonly #node: HearsayNode;
   /** The people with whom the user has begun to pair (`greet`) during this search of the local network, by peer id. */
   readonly #greeted = new Map<string, Greeted>();

@@ -2,7 +2,7 @@
 import { bucketOf } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 
-export class BatchPositions {
+export class BatchSequenceNumberAllocator {
   readonly #now: () => number;
   #next: LogPosition = { bucket: 0, sequence: 0 };
 

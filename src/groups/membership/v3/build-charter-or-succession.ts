@@ -4,7 +4,7 @@
  */
 import type { Charter, SignedStatement, Succession } from '../statement-types.ts';
 import type { RoleTerms } from './signing-permissions.ts';
-import { V3State } from './evaluation.ts';
+import { V3State } from './members-from-statements.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 

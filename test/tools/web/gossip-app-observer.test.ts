@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { NEVER, Subject } from 'rxjs';
 import type { PeerId, Rumor, RumorId, Trace } from '../../../src/index.ts';
-import { AppObserver } from '../../../src/tools/web/app-observer.ts';
-import type { ShownApp } from '../../../src/tools/web/app-observer.ts';
+import { GossipAppObserver } from '../../../src/tools/web/gossip-app-observer.ts';
+import type { ShownApp } from '../../../src/tools/web/gossip-app-observer.ts';
 import type { PageUpdate } from '../../../src/tools/web/page-protocol.ts';
 import { ViewModel } from '../../../src/tools/web/view-model.ts';
 
@@ -27,7 +27,7 @@ test.each([
     poke: () => Promise.resolve(),
   } satisfies ShownApp;
   const picture = new ViewModel({ me: { id: ANN, name: 'Ann', devices: [] }, app: 'notes', canPractise: false });
-  const follower = new AppObserver(ANN, app, picture, false);
+  const follower = new GossipAppObserver(ANN, app, picture, false);
   const lines: PageUpdate[] = [];
   picture.read((line) => lines.push(line));
   const came = (n: number): void =>

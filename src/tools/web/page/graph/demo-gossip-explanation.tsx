@@ -6,14 +6,14 @@ import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
 import { inviting } from '../panels/invite.tsx';
 import { authorOf, pathTo } from './propagation-playback.ts';
-import { savePicture } from './save-picture.ts';
+import { savePicture } from './export-propagation-png.ts';
 import { demoGraph, messages, nameOf, problem } from '../state.ts';
 
 /**
  * Explains, in the demo, by which path the user's previous message reached the stranger who answered it with `message`.
  * Renders nothing for any other message.
  */
-export function DemoStory({ message }: { readonly message: MessageView }): VNode | null {
+export function DemoGossipExplanation({ message }: { readonly message: MessageView }): VNode | null {
   const speaker = authorOf(message.id);
   const asked = [...messages.value.values()].findLast(({ mine, at }) => mine && at <= message.at);
   if (asked === undefined || demoGraph.value?.people.some(({ id }) => id === speaker) !== true) return null;

@@ -7,8 +7,8 @@ import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { homeDirOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
-import { line, plainJson } from '../terminal.ts';
-import type { Terminal } from '../terminal.ts';
+import { line, plainJson } from '../terminal-output.ts';
+import type { Terminal } from '../terminal-output.ts';
 import { expectWholeLine, textStream } from '../input-text-decoding.ts';
 
 interface SeenOptions extends CommonOptions {
