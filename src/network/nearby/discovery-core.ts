@@ -173,8 +173,8 @@ export class DiscoveryCore {
   }
 
   /**
-   * Handles a pal or a topic that has lost its links: forgets the mDNS announcements that matched nothing so far, since
-   * they may match now, and queries again.
+   * Handles a pal or a topic that has lost its links. mDNS announcements are compared only with the pals and topics
+   * that lack links, so this forgets the announcements that matched none of those, and queries again.
    */
   #onMissed(): void {
     for (const [disguise, { peer }] of this.#known) if (peer === undefined) this.#known.delete(disguise);

@@ -156,7 +156,7 @@ export class RumorSender {
 
   /**
    * Queues a rumor with which the app greets a new subscriber, unless the subscriber has it already.
-   * @returns `false` if its queue is full
+   * @returns `false` if the first answers that wait for this subscriber would exceed `maxAnswerBytes`
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
     const slot = this.#rumors.find(id, 0);
