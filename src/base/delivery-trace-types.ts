@@ -1,4 +1,7 @@
-/** Public types that describe the route of a message: traces, and the result of `app.explain`. Sans-I/O. */
+/**
+ * Public types for diagnosing delivery: which peer a message came from, which peers it went to, and why others did not
+ * get it. Sans-I/O.
+ */
 import type { PeerId } from './ids.ts';
 
 /**
@@ -22,7 +25,7 @@ export type Trace =
   /** `peer` has acknowledged that the message is on its disk. */
   | { readonly type: 'arrived'; readonly idStart: string; readonly peer: PeerId };
 
-/** The route of one message through this node, from `app.explain(id)`. */
+/** The result of `app.explain(id)`: how one message reached this node, and which peers have it. */
 export interface Explanation {
   /**
    * The peer that first sent the message, or this node if it published it. `undefined` if the node no longer knows the

@@ -78,7 +78,7 @@ export interface Limits {
   readonly maxUnread: number;
   /**
    * Bandwidth of each link that this node relays, per direction.
-   * @defaultValue 128 KiB (our choice: a tenth of a slow home upload)
+   * @defaultValue 128 KiB (our choice: one relayed link then takes about a tenth of a slow home connection's upload)
    */
   readonly maxCarriedBytesPerSecond: number;
 }
@@ -120,7 +120,10 @@ const FIXED_LIMITS = {
    * Size from which a forwarded message is offered by id first (lazy push). Smaller ones cost less than the round trip.
    */
   offerFromBytes: 8_192,
-  /** Subscriptions of one peer to this node's agents (our choice: 200 topics of five paths). */
+  /**
+   * Subscriptions of one peer to this node's agents (our choice: a peer can then share 200 topics with this node, and
+   * subscribe to five paths in each).
+   */
   maxWatchesPerPeer: 1_000,
   /** Unanswered pokes to one peer, and from one peer. */
   maxPendingPokes: 1_000,
@@ -141,7 +144,8 @@ const FIXED_LIMITS = {
   maxDialsPerHost: 3,
   /**
    * HyParView messages accepted from one peer in ten seconds. The limit grows by this much for every hundred topics
-   * that this node has open (our choice: a friend who joins all those topics at once sends five messages for each).
+   * that this node has open (our choice: a friend who joins a hundred topics at once sends five messages for each, so
+   * 500 in all).
    */
   maxOverlayMessages: 500,
   /** Connection handshakes that may be in progress at once. */
@@ -155,13 +159,13 @@ const FIXED_LIMITS = {
   /** How long a link may stay stalled before it is closed. */
   stalledMs: 10_000,
   /**
-   * Idle time after which a peer is pinged (our choice: half the 30 s after which home routers begin to forget a
-   * connection).
+   * Idle time after which a peer is pinged (our choice: home routers begin to forget an idle connection after 30 s, and
+   * this is half of that).
    */
   heartbeatMs: 15_000,
   /**
-   * Delay before the first attempt at hole punching on a relayed link (our choice: most attempts take 1 s, and it is
-   * soon enough if the link is direct within 5 s).
+   * Delay before the first attempt at hole punching on a relayed link (our choice: most attempts take another second,
+   * so the link is usually direct within 5 s).
    */
   directAfterMs: 1_000,
   /** Relay reservations that this node grants to friends. */
@@ -189,7 +193,8 @@ export type NodeLimits = Limits & Readonly<typeof FIXED_LIMITS>;
 export const DEFAULT_NODE_LIMITS: NodeLimits = Object.freeze({ ...DEFAULT_LIMITS, ...FIXED_LIMITS });
 
 /**
- * The highest hop limit that any app can set (our choice: in the simulator, ten hops already reach 10,000 strangers).
+ * The highest hop limit that any app can set (our choice). It leaves a margin, since in the simulator a rumor reaches
+ * 10,000 nodes within ten hops.
  */
 export const MAX_HOPS = 15;
 

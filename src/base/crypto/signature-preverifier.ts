@@ -15,8 +15,8 @@ type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
  */
 const MAX_CACHED = 256;
 /**
- * The longest message that is pre-verified. A verified signature is cached with its message, so this limit bounds the
- * cache at 8 MiB (our choice).
+ * The longest message whose signature is verified ahead of its use, in bytes (our choice). A verified signature is
+ * cached with its message, so this limit bounds the cache at 8 MiB.
  */
 const MAX_MESSAGE_BYTES: number = 32 * 1_024;
 

@@ -5,8 +5,8 @@
 import { ownAddresses } from './network-interfaces.ts';
 
 /**
- * The interval at which the addresses and the wall clock are polled (our choice: a laptop that changed networks then
- * reconnects within 5 s).
+ * The interval at which this machine's IP addresses and wall clock are polled, to notice a change of network or a wake
+ * from sleep (our choice). It is short enough that a laptop reconnects within 5 s.
  */
 const POLL_MS = 2_000;
 /** A poll that is this late or early means that the computer slept, the process was suspended, or the clock was set. */

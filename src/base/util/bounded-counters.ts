@@ -5,8 +5,8 @@
 import { keepNewest } from './fifo-eviction.ts';
 
 /**
- * The most counters in one `BoundedCounters`. Past this number, the least recently incremented one is dropped (our
- * choice: enough for a few kinds of events from each of a node's links).
+ * The most counters in one `BoundedCounters`. Past this number, the least recently incremented one is dropped
+ * (our choice). That is enough to count a few kinds of events for each of a node's 256 links.
  */
 const MAX_KEYS = 1_000;
 

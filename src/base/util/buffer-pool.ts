@@ -8,8 +8,8 @@
 interface Pool {
   readonly bytes: number;
   /**
-   * The maximum number of free buffers that this size class retains. Our choice: all pools together retain about 8 MiB
-   * at most.
+   * The most free buffers of this size that are retained for reuse (our choice). The numbers are set so that the free
+   * buffers of all sizes total about 8 MiB at most.
    */
   readonly most: number;
   readonly spare: ArrayBuffer[];
