@@ -6,7 +6,10 @@ import { isSchema } from '../../marks/schema-validation.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { GroupOptions } from '../group-types.ts';
 
-/** The default retention (our choice: a year of chat, with photos, which phones can afford). */
+/**
+ * How many messages of a group, and how many bytes of them, a device stores by default (our choice). That is about a
+ * year of chat, and small enough for a phone.
+ */
 export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
 
 /**

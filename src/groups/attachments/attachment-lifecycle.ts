@@ -30,7 +30,10 @@ import { FileGarbageCollector } from './file-garbage-collector.ts';
  * (`companions`). This is the name for the files. No document can have it.
  */
 const COMPANION = '\0files';
-/** The delay of the search for files that an earlier run failed to delete, in ms (our choice: after the start-up). */
+/**
+ * How long after a group opens it looks for files that it failed to delete before it last closed, in ms (our choice).
+ * The delay keeps that search from slowing the start.
+ */
 const LEFTOVERS_MS = 1_000;
 /**
  * A file is copied from another of the node's groups only if this device has sent it in this group. Ephemeral messages

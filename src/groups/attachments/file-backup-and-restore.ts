@@ -25,7 +25,7 @@ const MAX_BACKUP_BYTES: number = 64 * 2 ** 20;
 export interface LeftOutFile {
   /** The name of the file's group. */
   readonly group: string;
-  /** The file's content address, as in its `Attachment`. */
+  /** The file's content address: the hash of its list of chunk hashes, with its size. */
   readonly file: string;
   /** The file's size in bytes. */
   readonly size: number;

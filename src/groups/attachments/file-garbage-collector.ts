@@ -36,8 +36,8 @@ const MAX_LOCATIONS = 32;
  */
 const SPENT = 'spent';
 /**
- * How many taken-back attachments are remembered after their messages are gone, and how many characters of each one's
- * encryption key identify it (our choice).
+ * When a message is taken back, this device remembers the start of each attachment's encryption key, to recognise that
+ * attachment later. These are the most attachments to remember, and the characters to store of each key (our choice).
  */
 const MAX_SPENT = 256;
 const SPENT_CHARACTERS = 8;

@@ -20,8 +20,8 @@ export interface FileUse {
 }
 
 /**
- * The most copies of one message that are recognised, as in `duplicate-messages.ts`. A copy is a message that its
- * author signed again, after a fork of the author's log or a merge of groups.
+ * The most copies of one message that are indexed. A copy is a message that its author signed again, after a fork of
+ * the author's log or a merge of groups.
  */
 const MAX_COPIES = 32;
 

@@ -17,11 +17,14 @@ import type { KeeperStoreState } from '../keepers/server/wire.ts';
 import type { Keeper } from '../group-types.ts';
 
 /**
- * The most bytes of a person's latest files that are uploaded to one keeper (our choice: a quarter of a keeper's whole
- * quota).
+ * The most bytes of a person's latest files that are uploaded to one keeper (our choice). By default a keeper stores
+ * 32 MiB in all, so one person takes at most a quarter of that.
  */
 const KEPT_BYTES: number = 8 * 2 ** 20;
-/** The most files of a person at a keeper, each of which is checked after every start (our choice). */
+/**
+ * The most files of one person that are uploaded to one keeper (our choice). After every start, this device checks that
+ * the keeper still has each of them.
+ */
 const MAX_KEPT = 32;
 /**
  * Only the user's latest files, up to a limit, are uploaded to a keeper. Other recent files are merely looked up there,

@@ -5,8 +5,8 @@
 import type { GroupCore } from './group-core.ts';
 
 /**
- * The most commands in one event (our choice: signing that many messages takes 50 ms, and they fill four of the batches
- * in which messages are saved).
+ * The most commands, such as sending a message, that a group's core runs as one event and saves together (our choice).
+ * Signing this many messages takes about 50 ms.
  */
 const MAX_BATCH = 1_024;
 

@@ -29,8 +29,8 @@ import { SHARED } from '../sync/app-replicas.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
 /**
- * The interval at which the app's replicas, such as Yjs documents, are polled for changes, in ms (our choice: a little
- * less than one tick).
+ * The interval at which the app's replicas, such as Yjs documents, are polled for changes, in ms (our choice). It is a
+ * little less than the 5 s between two ticks, so that every tick polls.
  */
 const POLL_INTERVAL_MS = 4_000;
 /**

@@ -48,8 +48,9 @@ export interface DeviceGroupReconcilerPort extends RunningPort, FriendListSyncPo
  */
 const RETENTION = { messages: 1, bytes: 1_024 };
 /**
- * How long each of the user's devices waits for the one ahead of it to admit a new device to a group, before it does so
- * itself, in ms (our choice: longer than a statement takes to arrive).
+ * The user's devices take turns to admit a new device to a group, so that normally only one does. Each waits this much
+ * longer than the one before it, in ms (our choice). That is enough time for the earlier device's `add` statement to
+ * arrive.
  */
 const TAKEOVER_DELAY_MS = 2_000;
 /** The longest pause before a failed reconciliation is tried again, in ms (our choice). */

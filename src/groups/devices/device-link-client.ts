@@ -42,7 +42,7 @@ export interface DeviceWelcome extends GroupCredentials {
 
 /**
  * How long the device that made the invite link may be unreachable while its user is asked to confirm the new device,
- * in ms (our choice: time for the user to return to a phone app that was suspended).
+ * in ms (our choice). A phone may suspend the app, and this gives the user time to return to it.
  */
 const ABSENT_MS = 5 * 60_000;
 

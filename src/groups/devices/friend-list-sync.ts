@@ -58,7 +58,7 @@ interface Writes {
 const DROPPED = 'dropped/';
 /**
  * Connected peers are remembered so that friends among them can be sent the user's device list when it changes. This is
- * the limit on their number (our choice: as many as a node has links).
+ * the limit on their number (our choice). It equals the default limit on a node's links.
  */
 const MAX_LINKS = 256;
 

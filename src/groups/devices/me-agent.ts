@@ -18,7 +18,10 @@ export const DEVICES = 'devices';
  */
 export const YOUR_DEVICES = 'your-devices';
 const LINK_PATH = '/link';
-/** How long an invite link for a new device of the user is valid, in ms (our choice: long enough to find the phone). */
+/**
+ * How long an invite link for a new device of the user is valid, in ms (our choice). An hour gives the user time to
+ * fetch the new device and open the link on it.
+ */
 export const LINK_MS: number = 60 * 60 * 1000;
 /** The prefix of the storage keys under which the agent saves each friend's devices. */
 export const FRIEND = 'friend/';

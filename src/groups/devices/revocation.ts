@@ -55,7 +55,8 @@ const REVOKING = 'revoking/';
 
 /**
  * To revoke a backup that was never restored, a device needs the ids of that backup's grants. The device map lists
- * those ids for at most this many backups of each device (our choice: a backup takes 70 bytes for each group).
+ * those ids for at most this many backups of each device (our choice). The limit saves space in that map, where each
+ * listed backup takes 70 bytes for every group.
  */
 const MAX_DETAILED = 32;
 

@@ -44,7 +44,7 @@ const NAME_BYTES = 32;
 const MAX_STATEMENTS = 128;
 /**
  * A friend who reports a lost device lists the groups from which the friend's own devices will remove it. This is the
- * most groups in that list (our choice: 13 KiB).
+ * most groups in that list (our choice). A full list takes 13 KiB.
  */
 export const MAX_COVERED = 1_024;
 

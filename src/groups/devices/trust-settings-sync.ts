@@ -52,8 +52,9 @@ export type AllTrust = Readonly<Record<string, Registers>>;
  */
 const BLOCKS = `${TRUST}blocked/`;
 /**
- * The most tombstones of unblocked peers in one shard of the list of blocked peers (our choice: 4,096 over all shards).
- * Once a tombstone is dropped, a device that missed that unblocking blocks the peer again.
+ * The list of blocked peers that the user's devices share is divided into 256 shards, and has a tombstone for each peer
+ * that was unblocked. This is the most tombstones in one shard (our choice). Once a tombstone is dropped, a device that
+ * missed that unblocking blocks the peer again.
  */
 const MAX_UNBLOCKED = 16;
 /**

@@ -19,7 +19,7 @@ export interface Attachment {
   readonly key: string;
 }
 
-/** The largest file, in bytes (our choice: an hour of video). */
+/** The largest file that can be attached to a message, in bytes (our choice). An hour of video fits. */
 export const MAX_FILE_BYTES: number = 4 * 2 ** 30;
 /** The most files of one message that download automatically (our choice). Others do when the app asks for them. */
 export const MAX_IN_MESSAGE = 32;

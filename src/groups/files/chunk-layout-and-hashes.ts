@@ -4,7 +4,10 @@
  */
 import { sizeOf } from './attachment.ts';
 
-/** The size of a chunk (our choice: the hashes of 4 GiB take half a MiB, and a crash costs a few chunks). */
+/**
+ * Files are hashed and downloaded in chunks of this size (our choice). Smaller chunks would lengthen the hash list,
+ * which is already 512 KiB for a file of 4 GiB. With larger ones, a crash would lose more of a download.
+ */
 export const CHUNK_BYTES: number = 256 * 1024;
 export const HASH_BYTES = 32;
 /**

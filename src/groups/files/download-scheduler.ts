@@ -27,7 +27,10 @@ export interface DownloadSchedulerPort {
 const MAX_SOURCES = 4;
 /** The most chunks that wait to be verified and written: 8 MiB. */
 const MAX_UNWRITTEN = 32;
-/** After this long, a second member may be asked for the same chunk, in ms (our choice). */
+/**
+ * If a member takes longer than this to send a chunk, in ms, a second member may be asked for the same chunk
+ * (our choice).
+ */
 const SLOW_MS = 300;
 /** A request fails after this long without data, in ms. */
 const TIMEOUT_MS = 10_000;

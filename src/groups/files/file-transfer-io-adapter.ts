@@ -48,8 +48,8 @@ const KEEPERS_RETRY_MS = 60_000;
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
 /**
  * A user may attach a file again while an older message with that file is being taken back, and the take-back must not
- * delete it. So the latest attached files are remembered, up to this many (our choice: more than a user picks before
- * sending).
+ * delete it. So the latest attached files are remembered, up to this many (our choice). That is more files than a user
+ * attaches before sending a message.
  */
 const MAX_ATTACHED = 1_024;
 

@@ -58,7 +58,9 @@ export interface FilesLimits {
   readonly keep?: number;
 }
 
-/** The default size up to which a file downloads automatically (our choice: a photo from a phone). */
+/**
+ * The default size up to which a file downloads automatically (our choice). A photo from a phone is smaller than that.
+ */
 const LOADED_BYTES: number = 16 * 2 ** 20;
 
 const loadCode = /* @__PURE__ */ lazily(() => import('./file-transfer-io-adapter.ts'));

@@ -6,7 +6,10 @@
  * delay are the best values among recent responses, since a late one may only mean that a device was busy.
  */
 
-/** The queueing delay that a download may add to the link, in ms (our choice: imperceptible). */
+/**
+ * The queueing delay that a download may add to the link, in ms (our choice). A chat message that waits this long
+ * behind file data does not feel late.
+ */
 const QUEUE_MS = 30;
 /** The bounds on the bytes of one request. The smallest takes 65 ms on a link of 1 Mbit/s. */
 const MIN_REQUEST_BYTES: number = 8 * 1024;
@@ -22,8 +25,8 @@ const FIRST_WINDOW: number = REQUESTS_PER_WINDOW * MIN_REQUEST_BYTES;
 /** The smallest window has two requests, or the link would idle between them. */
 const MIN_WINDOW: number = 2 * MIN_REQUEST_BYTES;
 /**
- * The largest window of requested bytes. A crash may lose that much of a download (our choice: about half a percent of
- * a typical video).
+ * The most bytes that a download may have requested from one member and not yet received: 1 MiB (our choice). A crash
+ * may lose that much of a download.
  */
 const MAX_WINDOW: number = REQUESTS_PER_WINDOW * MAX_REQUEST_BYTES;
 /**

@@ -6,7 +6,10 @@ import type { GroupOptions, Message } from '../group-types.ts';
 import type { History } from './history.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
-/** The default number of messages that `showOlder` adds (our choice: a few screens). */
+/**
+ * The default number of older messages that one call of `showOlder` adds to the visible history (our choice). They fill
+ * a few screens.
+ */
 const OLDER = 100;
 
 export class HistoryView<T> {

@@ -188,13 +188,13 @@ export const GROUP = 'group/';
 /** The prefix of the storage keys of pending leaves: groups that were left, and whose members lack the goodbye. */
 export const PENDING_LEAVE = 'farewell/';
 /**
- * The most groups that keep running after they were left, to deliver the goodbye (our choice: more than somebody leaves
- * while offline).
+ * The most groups that keep running after they were left, to deliver the goodbye (our choice). A user is unlikely to
+ * leave more groups than this while offline.
  */
 export const MAX_PENDING_LEAVES = 32;
 /**
  * The prefix of the storage keys of what this device remembers about groups that it has left: its goodbyes and its last
- * sequence number. Only the newest `MAX_PASTS` records stay (our choice: each has some hundred bytes).
+ * sequence number. Only the newest `MAX_PASTS` records stay (our choice). Each record takes a few hundred bytes.
  */
 const PAST = 'past/';
 const MAX_PASTS = 256;

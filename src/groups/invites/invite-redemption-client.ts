@@ -60,7 +60,7 @@ export interface JoinRoute {
   welcome(): Promise<GroupWelcome>;
 }
 
-/** How long a newcomer waits for an answer, in ms. Our choice: as long as a poke waits. */
+/** How long a newcomer waits for the inviter's answer, in ms (our choice). It equals the timeout of a poke. */
 const ANSWER_MS = 30_000;
 /** How long to wait for an inviter who has accepted the token to add this node as a friend, in ms (our choice). */
 const FRIEND_MS = 5_000;

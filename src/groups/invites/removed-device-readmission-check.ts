@@ -6,7 +6,11 @@ import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Expulsion, MembershipLog } from '../membership/membership-log.ts';
 
-/** How many hex digits of a grant's id an invite saves (our choice: a group has at most some thousand grants). */
+/**
+ * A saved invite lists the removals that its maker knew of, by the first hex digits of each removed grant's id. This is
+ * the number of digits (our choice). Their 32 bits are enough to tell apart the few thousand grants that a group can
+ * have.
+ */
 const ID_DIGITS = 8;
 
 /**

@@ -77,7 +77,8 @@ const OUTBOX_KEY = 'keeper-mail';
 const LAST_ANSWER_KEY = 'keeper-heard';
 /**
  * How many sets of sealed boxes addressed to all devices, such as one for each key rotation, this device retains for
- * posting to keepers (our choice: more than arise in a month).
+ * posting to keepers (our choice). A group rarely needs that many in a month, which is how long a keeper retains an
+ * unused store.
  */
 const MAX_BROADCASTS = 8;
 /**
@@ -90,7 +91,8 @@ const DAY_MS: number = 24 * 60 * 60 * 1000;
 const MAILBOX_TTL_MS: number = 30 * DAY_MS;
 /**
  * How long a device waits for a sealed box with the new secret after it learns that the keeper store was closed, before
- * it asks for the secrets, in ms (our choice: within one tick of the group's timer).
+ * it asks for the secrets, in ms (our choice). It is a little less than the 5 s between two ticks, so that the wait
+ * ends within about one tick.
  */
 const CLOSED_MS = 4_000;
 /** The first back-off before posting again to a keeper that refuses, in ms. It doubles, up to a day. */
@@ -103,8 +105,8 @@ const CONTINUED = new Uint8Array(SECRET_BYTES);
 /** The most bytes that CBOR adds to a list of byte strings, and to each of its items. */
 const HEAD_BYTES = 3;
 /**
- * The most bytes of removal statements that are sent along with a new epoch secret (our choice: some twenty removals,
- * in three boxes).
+ * The most bytes of removal statements that are sent along with a new epoch secret (our choice). About twenty removals
+ * fit, and they fill three sealed boxes of 4 KiB.
  */
 const MAX_REMOVALS_BYTES = 12_000;
 

@@ -11,8 +11,8 @@ import { mix32 } from '../../base/random.ts';
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 const MONTH_MS: number = 30 * DAY_MS;
 /**
- * How long a device waits for a missing epoch secret before it rotates the group key itself, in ms (our choice: a
- * member who has the secret sends it within seconds).
+ * How long a device waits for a missing epoch secret before it rotates the group key itself, in ms (our choice). The
+ * margin is wide, since an online member who has the secret sends it within seconds.
  */
 const LACKING_MS: number = 10 * 60 * 1000;
 

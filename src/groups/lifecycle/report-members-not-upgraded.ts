@@ -9,8 +9,9 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { AnyHandle } from './open-group-registry.ts';
 
 /**
- * How long a neighbour in the previous topic may take to follow the upgrade, in ms, before it is taken for an earlier
- * release (our choice: following takes a round of anti-entropy and a copy of the history).
+ * After a group's upgrade, a neighbour in the previous topic has this long to move to the new topic, in ms
+ * (our choice). Then it is assumed to run a release that cannot upgrade. The time allows for a round of anti-entropy,
+ * and for copying the history.
  */
 const FOLLOW_MS = 60_000;
 

@@ -12,7 +12,10 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/message-log.ts';
 import { isSame } from '../sync/summaries.ts';
 
-/** The most messages to sign in one event of the group's core (our choice: they take a hundredth of a second). */
+/**
+ * The most messages to sign in one event of the group's core (our choice). Signing this many blocks the event loop for
+ * about 10 ms.
+ */
 const MAX_AT_ONCE = 50;
 const MAX_BYTES_AT_ONCE: number = 256 * 1024;
 

@@ -15,20 +15,20 @@ import type { SyncMessage } from '../sync/anti-entropy.ts';
 /** The replica that holds the membership log. It is the only one that non-members can exchange. */
 export const MEMBERSHIP_REPLICA = 'roll';
 /**
- * The grace period in which a device that has left may still deliver its last messages, in calls of
- * `NonMemberSyncGate.tick` (our choice: 5 to 10 s).
+ * The grace period in which a device that has left may still deliver its last messages, in ticks (our choice). Ticks
+ * are 5 s apart and the first may come at once, so it lasts 5 to 10 s.
  */
 const LEAVE_GRACE_TICKS = 2;
 /**
- * The most non-members whose anti-entropy messages are queued, and the most messages in each queue (our choice: more
- * than arrive at once).
+ * The most non-members whose anti-entropy messages are queued, and the most messages in each queue (our choice). Both
+ * numbers are higher than normal use needs.
  */
 const MAX_WAITING = 16;
 
 const FIRST_PAUSE_TICKS = 2;
 /**
- * The longest back-off before a removed neighbour is offered the proof of its removal again, in ticks (our choice: five
- * minutes).
+ * The longest back-off before a removed neighbour is offered the proof of its removal again, in ticks (our choice). At
+ * 5 s a tick, that is about five minutes.
  */
 const MAX_PAUSE_TICKS = 64;
 

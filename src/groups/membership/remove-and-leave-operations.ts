@@ -45,7 +45,10 @@ export interface DeparturesHost {
 export const CATCH_UP_MS = 2_000;
 /** The polling interval while a removal waits for this device to catch up, in ms (our choice). */
 const POLL_INTERVAL_MS = 50;
-/** How long `leave` waits for a member to receive the goodbye, in ms (our choice). Then `PendingLeaves` takes over. */
+/**
+ * How long `leave` waits for a member to receive the goodbye, in ms (our choice). After that, the node goes on trying
+ * to deliver the goodbye in the background.
+ */
 const GOODBYE_MS = 2_000;
 
 export class RemoveAndLeaveOperations {

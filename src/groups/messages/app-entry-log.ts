@@ -14,7 +14,10 @@ import { lowerBound, withNumber } from './entry-binary-search-and-merge.ts';
  * message whose id has this prefix. No real message has such an id, so the edit changes nothing in the chat.
  */
 export const APP_ENTRY = '~';
-/** The most missing app entries that are tracked for one author (our choice: only a malicious author causes more). */
+/**
+ * The most missing app entries that are tracked for one author (our choice). Only a malicious author leaves more gaps
+ * than this in its log.
+ */
 const MAX_HOLES = 1_024;
 /**
  * A placeholder sequence number that stands for all missing app entries beyond the {@link MAX_HOLES} that are tracked.

@@ -24,8 +24,8 @@ export const APP_HOLES = 'app-holes';
  */
 const REVOKED = 'revoked';
 /**
- * The most bytes saved of app entries that stopped counting because their author was removed (our choice: thousands of
- * small entries).
+ * The most bytes saved of app entries that stopped counting because their author was removed (our choice). Thousands of
+ * small entries fit.
  */
 const MAX_REVOKED_BYTES: number = 2 ** 20;
 /**
@@ -38,9 +38,15 @@ const WRITE_SHARE = 1 / 4;
  * which a device stops writing its own, since concurrent writers can exceed that quota together.
  */
 const STORE_SHARE = 3 / 8;
-/** The most missing app entries that one request names (our choice: they fit one anti-entropy message). */
+/**
+ * The most missing app entries that one request names (our choice). A request of this size fits into one anti-entropy
+ * message.
+ */
 const MAX_ASKED = 128;
-/** Ticks until the same neighbours are asked for the same missing app entries again (our choice: a minute). */
+/**
+ * Ticks until the same neighbours are asked for the same missing app entries again (our choice). At 5 s a tick, that is
+ * one minute.
+ */
 const REPAIR_TICKS = 12;
 
 export interface AppEntriesPort {

@@ -1,8 +1,9 @@
 /**
  * Repairs a fork of this device's own log, which is accidental equivocation (docs/protocol/forks.md). A node that
- * unknowingly runs on an outdated copy of its data reuses sequence numbers, which version vectors do not reveal. So
- * members greet a device with the hash of its last message. On a mismatch the device fetches their versions, and signs
- * both again under new numbers, as copies that replace the originals (`duplicate-messages.ts`).
+ * unknowingly runs on an outdated copy of its data reuses sequence numbers, which version vectors do not reveal. So a
+ * member's anti-entropy `hello` to a device includes the hash of that device's last message. On a mismatch the device
+ * fetches their versions, and signs both again under new numbers, as copies that replace the originals
+ * (`duplicate-messages.ts`).
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -24,7 +25,7 @@ export const FORK = 'fork';
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
 /**
  * The most messages of this device that are compared with a member's to find where its log has forked, counting back
- * from the one that differs (our choice: their hashes fit one anti-entropy message).
+ * from the one that differs (our choice). The hashes of this many fit into one anti-entropy message.
  */
 const MAX_COMPARED = 512;
 

@@ -32,8 +32,8 @@ export interface Retention {
 /** The share of its stored message bytes that a device retains when it runs out of disk quota (our choice). */
 const STILL_FITS = 0.8;
 /**
- * Below this many bytes, a device that has run out of disk quota stops storing messages of others (our choice: a
- * message with a small photo).
+ * A device that runs out of disk quota stores fewer and fewer bytes of messages. Once it has room for less than this,
+ * it stops storing the messages of others (our choice). That is the size of one message with a small photo.
  */
 const MIN_RETAINED_BYTES: number = 64 * 1_024;
 

@@ -21,8 +21,8 @@ export interface ReceiptSenderPort {
   readonly clock: Clock;
   topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
   /**
-   * The unsigned receipt for an author, or `undefined` if the author needs a signed one, or gets none. See
-   * `directReceipt` in `receipts-from-version-vectors.ts`.
+   * The unsigned receipt for an author who is a neighbour: the element of this device's version vector for that author.
+   * It is `undefined` if the author gets no receipt, or has other devices, which need a signed broadcast.
    */
   lineFor(author: PeerId): readonly number[] | undefined;
   /** Has the core send its receipts to these authors. */

@@ -7,8 +7,8 @@ import type { PeerId } from '../../base/ids.ts';
 type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
 
 /**
- * The number of messages in one block on disk (our choice: a tenth of a millisecond to decode when one of them is
- * needed).
+ * The number of messages in one block on disk (our choice). Reading one message means decoding its whole block, which
+ * at this size takes about 0.1 ms.
  */
 export const BLOCK = 256;
 /**
@@ -16,7 +16,10 @@ export const BLOCK = 256;
  * reading them (our choice).
  */
 const MAX_BYTES: number = 256 * 1024;
-/** The most blocks that one call of `join` builds from singly saved messages (our choice: a few ms of work). */
+/**
+ * Messages are first saved one by one, and later joined into blocks. This is the most blocks that are built at a time
+ * (our choice), which takes a few ms.
+ */
 const AT_ONCE = 8;
 
 /** The access of {@link Blocks} to the message log and the saved values. */

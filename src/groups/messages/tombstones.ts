@@ -13,7 +13,8 @@ import { listOf } from './wire.ts';
 /** The name of the tombstones' replica in anti-entropy, and the database key under which they are saved. */
 export const TOMBSTONES = 'retractions';
 /**
- * The most tombstones of a group (our choice: 17 KiB of summary). Past it, the person with the most loses the oldest.
+ * The most tombstones of a group (our choice). This many add 17 KiB to the summary that anti-entropy sends. Past the
+ * limit, the person with the most loses the oldest.
  */
 const MAX_TOMBSTONES = 512;
 /**

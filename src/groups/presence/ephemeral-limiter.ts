@@ -14,8 +14,8 @@ const PER_SECOND = 50;
  */
 const LATE_MS = 5_000;
 /**
- * A message whose number, a timestamp, is this close to the local clock counts as current, in ms (our choice: correct
- * clocks are closer).
+ * An ephemeral message is numbered by its sender's clock. It counts as current if that number is within this many ms of
+ * the local clock (our choice). Clocks that are set correctly differ by less.
  */
 const NOW_MS = 60_000;
 /**

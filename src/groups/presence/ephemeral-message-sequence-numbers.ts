@@ -6,7 +6,7 @@
 
 /**
  * Ephemeral messages are numbered by the time in ms. The last number used is saved only when it is this far ahead of
- * the saved one (our choice: at most one extra write a minute).
+ * the saved one (our choice). That costs at most one extra disk write a minute.
  */
 const SAVE_EVERY_MS = 60_000;
 /**

@@ -17,11 +17,14 @@ const HEARTBEAT_MS = 10_000;
 export const TICK_MS: number = HEARTBEAT_MS / 2;
 /** A device of release 8aa7245 is offline after this long without a heartbeat, in ms: two may get lost. */
 const LEGACY_ALIVE_MS: number = 2.5 * HEARTBEAT_MS;
-/** The mean gap between the heartbeats of all devices of a large group, in ms (our choice: 10 KB a minute). */
+/**
+ * In a large group, each device's heartbeat interval is this many ms times the number of online devices (our choice).
+ * So the whole group sends one heartbeat every 2 s on average, about 10 KB a minute, whatever its size.
+ */
 const APART_MS = 2_000;
 /** The longest interval that a heartbeat may announce, in ms: 256 devices need 8.5 minutes. */
 const MAX_NEXT_MS = 600_000;
-/** How late timers are on a busy machine, in ms (our choice). */
+/** The allowance for timers that fire late on a busy machine, in ms (our choice). */
 const JITTER_MS = 1_000;
 /** The grace period after a heartbeat's deadline, in ms. */
 const LATE_MS: number = 2 * JITTER_MS;
@@ -32,7 +35,10 @@ export const ANSWER_MS = 4_500;
  * neighbour for their last heartbeats instead.
  */
 const MAX_ASKED = 4;
-/** A newcomer of release 8aa7245 gets a heartbeat from every device, in groups up to this size (our choice). */
+/**
+ * When a device of release 8aa7245 comes online, every other device answers it with a heartbeat, but only in groups
+ * with up to this many devices (our choice).
+ */
 const MAX_ANSWERS = 8;
 /** The most devices that are tracked: more than a group has. */
 const MAX_DEVICES = 1_024;

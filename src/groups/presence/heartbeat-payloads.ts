@@ -15,11 +15,14 @@ import { PART_BYTES } from '../sync/summaries.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';
 
-/** The most membership statements in one heartbeat (our choice: with 4 KiB each, they leave room for the status). */
+/**
+ * The most membership statements in one heartbeat (our choice). Even at 4 KiB each, this many leave room for the user's
+ * status, which the heartbeat also carries.
+ */
 const MAX_STATEMENTS = 4;
 /**
- * The least interval at which membership statements are accepted from one member's heartbeats, in ms (our choice:
- * merging a statement costs as much as adding a member).
+ * The least interval at which membership statements are accepted from one member's heartbeats, in ms (our choice). The
+ * rate is limited because merging a statement takes as much work as adding a member.
  */
 const STATEMENTS_EVERY_MS = 5_000;
 /** The most heartbeats that are retained: as many as a group has devices. */

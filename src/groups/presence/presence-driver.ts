@@ -17,7 +17,8 @@ import type { EphemeralMessage } from '../messages/wire.ts';
 
 /**
  * The kinds of ephemeral messages that affect presence. A device broadcasts `here` and `gone` itself. `hello` stands
- * for a neighbour's greeting, and `told` for a heartbeat that a neighbour has passed on.
+ * for the user's status in a neighbour's anti-entropy `hello`, and `told` for a heartbeat that a neighbour has passed
+ * on.
  */
 export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
 

@@ -12,7 +12,8 @@ import { voidRangesOf } from './void-ranges.ts';
 import type { VoidRanges } from './void-ranges.ts';
 
 /**
- * The most stored void messages of all readers (our choice: more than anybody writes before learning of a demotion).
+ * The most void messages, those written by members who may only read, that a device stores in all (our choice). An
+ * honest member writes far fewer before learning that they were made a reader.
  */
 export const MAX_VOID_MESSAGES = 1_024;
 /** The most bytes of void messages, and separately of void app entries (our choice). */

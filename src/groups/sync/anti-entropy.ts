@@ -130,7 +130,9 @@ export interface AntiEntropyPort {
   tooLarge(name: string): void;
 }
 
-/** The target size of a delta that can be divided (our choice: a few hundredths of a second to apply). */
+/**
+ * The target size of a delta that can be divided (our choice). Applying a delta of this size takes a few tens of ms.
+ */
 const DELTA_BYTES: number = 256 * 1024;
 /** The size of the largest delta, which is as much as may be queued on a link. */
 const MAX_DELTA_BYTES: number = 4 * 1024 * 1024;
@@ -187,10 +189,14 @@ interface Asked {
   isOutdated?: boolean;
 }
 
-/** The most peers whose messages arrived before they became neighbours (our choice: more than connect at once). */
+/**
+ * A peer's anti-entropy messages can arrive before this device learns that the peer is a neighbour. This is the most
+ * such peers to remember (our choice). Normally fewer connect at one time.
+ */
 const MAX_EARLY = 16;
 /**
- * How many ticks a neighbour's first `hello` may take (our choice: 10 to 15 s, since it may wait for a tick itself).
+ * How many ticks to wait for a new neighbour's first `hello` (our choice). That is 10 to 15 s, since the neighbour may
+ * send it only at its own next tick, up to 5 s later.
  */
 const HELLO_TICKS = 3;
 const ASK_FOR_ALL: SyncMessage = { type: 'want', name: '', summary: { version: SYNC_VERSION } };
@@ -269,7 +275,7 @@ export class AntiEntropy {
     return this.#asked.size === 0 && this.isDelivered;
   }
 
-  /** Greets a new neighbour, whose own `hello` may have arrived already. */
+  /** Starts anti-entropy with a new neighbour by sending it a `hello`. The neighbour's own may have arrived already. */
   met(peer: PeerId): void {
     const neighbour = this.#neighbour(peer);
     neighbour.isMet = true;
@@ -296,7 +302,8 @@ export class AntiEntropy {
     for (const neighbour of this.#neighbours.values()) {
       if (!neighbour.isMet || neighbour.helloTicks === 0 || (neighbour.helloTicks -= 1) > 0) continue;
       // A neighbour that is merely slow will answer both the first `hello` and this repetition, so expect one more
-      // answer. An unexpected `hello` is answered in turn, and the two devices would greet each other for ever.
+      // answer. An unexpected `hello` is answered in turn, and the two devices would exchange `hello` messages for
+      // ever.
       neighbour.hellos += 1;
       this.#sendHello(neighbour.peer);
     }

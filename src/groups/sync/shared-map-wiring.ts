@@ -28,7 +28,10 @@ export const MAP = 'map';
  * user.
  */
 export const INVITED = 'invited';
-/** The most bytes that one device may have in a group's shared map (our choice: 16 MiB with 256 devices). */
+/**
+ * The most bytes that one device may have in a group's shared map (our choice). With the maximum of 256 devices, the
+ * map then has at most 16 MiB.
+ */
 const MAX_BYTES: number = 64 * 1_024;
 /**
  * The most bytes that one device may have in the shared map of the group of a person's devices, which may list

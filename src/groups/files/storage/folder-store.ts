@@ -76,7 +76,10 @@ const MODE = 0o600;
 const READ_ONLY = 0o400;
 const HOUR_MS = 3_600_000;
 
-/** The default quota for files of others, in bytes (our choice: hundreds of photos, or one video). */
+/**
+ * The default disk quota for files that other members sent, in bytes (our choice). It holds hundreds of photos, or one
+ * video.
+ */
 export function affordedBytes(): Promise<number> {
   return Promise.resolve(2 ** 30);
 }

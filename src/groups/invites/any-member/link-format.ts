@@ -37,14 +37,14 @@ export interface GroupPart {
   readonly members: readonly PeerContact[];
 }
 
-/** The most devices that an any-member link lists as contacts, the inviter included (our choice). */
+/** The most devices that an any-member link lists for the newcomer to dial, the inviter included (our choice). */
 export const MAX_CONTACTS = 5;
 /**
- * The most bytes for the ids and addresses of contacts (our choice: the link then fits a QR code that a phone can
- * read).
+ * The most bytes that an invite link spends on the ids and addresses of members to dial (our choice). The link then
+ * still fits a QR code that a phone can read.
  */
 const MAX_CONTACT_BYTES = 800;
-/** The most addresses of one contact, as in an address record. */
+/** The most addresses that an invite link lists for one member. A peer's signed address record has the same limit. */
 const MAX_ADDRESSES = 8;
 /** The most bytes of the CBOR header that precedes each address or id in an invite. */
 const HEAD_BYTES = 3;

@@ -25,7 +25,7 @@ import type { KeyGrant } from './link-statements.ts';
 
 /**
  * The most invite links for which a node remembers its last attempt to join: the link key that it chose, and the user's
- * name that it signed (our choice: more than somebody tries at a time).
+ * name that it signed (our choice). A user is unlikely to be joining more groups than this at one time.
  */
 const MAX_ATTEMPTS = 16;
 

@@ -7,7 +7,10 @@ import type { PeerId } from '../../../base/ids.ts';
 
 /** The prefix of the keys under which the group's shared map has keepers' addresses. A keeper's id follows it. */
 export const ANNOUNCED_KEEPERS = 'keeper/';
-/** The most announced keepers in use, which are friends of other members (our choice: twice a group's keepers). */
+/**
+ * The most keepers that this device uses among those whose addresses other members have published (our choice). That is
+ * twice the four keepers at which a device stores a group.
+ */
 export const MAX_ANNOUNCED = 8;
 /** The most addresses of one keeper: as many as a node announces. */
 const MAX_ADDRESSES = 8;

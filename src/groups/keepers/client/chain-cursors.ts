@@ -3,7 +3,10 @@ import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { START } from './remote-store-state.ts';
 import type { ChainCursor, RemoteChain, RemoteStore } from './remote-store-state.ts';
 
-/** The most saved read cursors of one group (our choice: enough for 500 documents at 8 members). */
+/**
+ * The most read positions that this device saves for one group, one for each chain that it reads (our choice). That is
+ * enough for 500 documents that are each stored in 8 places.
+ */
 const MAX_CURSORS = 4_096;
 
 type Port = Pick<KeeperSyncPort, 'remember' | 'forget'>;

@@ -33,8 +33,8 @@ const NOBODY = '0'.repeat(64) as PeerId;
 /** The most friends that are asked to be keepers for a group (our choice). */
 const MAX_ASKED = 16;
 /**
- * The most members that are asked to store app replicas, such as documents, which they do not have open themselves (our
- * choice: a household).
+ * The most members that are asked to store app replicas, such as documents, which they do not have open themselves
+ * (our choice). That covers all members of a small group, such as a household.
  */
 const MAX_MEMBERS = 8;
 const TOO_LARGE =

@@ -49,9 +49,15 @@ import {
 import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 
-/** The most friends that store one group (our choice: one may be offline for days). */
+/**
+ * The most keepers at which this device stores one group (our choice). It uses several, because any one of them may be
+ * offline for days.
+ */
 const MAX_KEEPERS = 4;
-/** The most stores from before key rotations that are still read, for each keeper (our choice: one is usual). */
+/**
+ * Each key rotation starts a new store at a keeper, and this device still reads the earlier stores to their end. This
+ * is the most earlier stores that it reads at one keeper (our choice). Usually there is only one.
+ */
 const MAX_OLD = 4;
 /** The most bytes accepted for one read: twice the 1 MiB after which a correct keeper ends its answer. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;

@@ -15,8 +15,9 @@ export interface RetiredStoresPort {
 
 const KEY = 'keeper-retired';
 /**
- * The most unread stores from before key rotations whose keys this device saves (our choice: more than four at each
- * keeper that is asked).
+ * Each key rotation starts a new store at a keeper. This device saves the key of the earlier store until it has read
+ * that store to its end. This is the most such keys (our choice). A device asks up to 16 friends to be keepers, and
+ * reads up to 4 earlier stores at each, so this is twice the 64 keys that they need.
  */
 const MAX_RETIRED = 128;
 

@@ -16,9 +16,10 @@ export function erasableIn(delta: Uint8Array): readonly Entry[] {
 }
 
 /**
- * Overwrites the content of the messages with these ids with zeros, along with the random salt of the hash by which
- * each header commits to its content. All other bytes keep their offsets, so each part of the delta can be replaced
- * separately. A member that downloads the delta treats such a message as a gap until it has the message's take-back.
+ * Overwrites the content of the messages with these ids with zeros, along with the random bytes that were hashed with
+ * each content, so that nobody can test a guess against the hash in the header. All other bytes keep their offsets, so
+ * each part of the delta can be replaced separately. A member that downloads the delta treats such a message as a gap
+ * until it has the message's take-back.
  */
 export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
   const list = listOf(delta);

@@ -36,9 +36,10 @@ export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnI
 }
 
 /**
- * The salt from which an item's nonce is derived, and which the uploader later reveals to the keeper to prove that the
- * item is its own. As in SIV, it is a keyed hash of the plaintext: no two plaintexts share a nonce, and the uploader
- * can recompute the salt instead of storing it.
+ * Computes an item's salt: the secret value that is hashed with the uploader's id to give the item's nonce. The
+ * uploader later reveals it to the keeper, to prove that the item is its own. The salt is a keyed hash of the
+ * plaintext, like the synthetic IV of AES-SIV. So no two plaintexts share a nonce, and the uploader need not store the
+ * salt.
  */
 function saltOf({ key }: ChainKeys, content: Uint8Array): string {
   const tag = new TextEncoder().encode('hearsay/1 keeper salt\0');

@@ -1,7 +1,7 @@
 /**
  * The wrapper of a chain's item that its uploader can replace in place. Sans-I/O.
  *
- *     1 byte with the value 2 · 16 bytes, `tip` · an item as in chain-format.ts
+ *     1 byte with the value 2 · 16 bytes, `tip` · the item: a delta or a snapshot, with the previous item's hash
  *
  * `tip` is zeros in the first upload. In a replacement it is the hash of that first upload, to which the chain's next
  * item links.

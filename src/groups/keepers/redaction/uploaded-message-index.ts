@@ -21,17 +21,19 @@ import { sealOwn } from './replaceable-item-encryption.ts';
  */
 const SPANS = 'keeper-uploads/';
 /**
- * How many consecutive items of a chain share one entry of the upload index. To erase a message, all of them are
- * downloaded from the keeper (our choice: about 100 KiB if the messages are short).
+ * This device indexes which messages it uploaded to which items of a keeper's chain. One index entry covers this many
+ * consecutive items (our choice). To erase one message, the device downloads all items of its entry, which is about
+ * 100 KiB if the messages are short.
  */
 const SPAN_ITEMS = 256;
 /**
- * The most entries of the upload index, past which the oldest is dropped (our choice: as many as four keepers full of
- * short messages hold).
+ * The most entries in the index of messages that this device uploaded to keepers (our choice). Past it, the oldest
+ * entry is dropped. That is enough to index four keepers that are full of short messages.
  */
 const MAX_SPANS = 1_024;
 /**
- * The traffic budget for redactions at one keeper: a burst, and a rate per hour (our choice: 100 MiB a day at worst).
+ * Erasing a taken-back message at a keeper means downloading and replacing stored items. This traffic is limited for
+ * each keeper, to a burst and a rate per hour (our choice). The rate amounts to about 100 MiB a day.
  */
 const BURST_BYTES: number = 16 * 2 ** 20;
 const HOURLY_BYTES: number = 4 * 2 ** 20;

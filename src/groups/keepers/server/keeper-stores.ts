@@ -87,11 +87,14 @@ type SavedChain = readonly [last: number, tip: string, mark: string, whole: numb
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 /**
- * The bytes that a store, a chain or an item counts against the quota beyond its content, for its overhead, in RAM and
- * on disk (our choice, generous).
+ * Each store, chain and item counts this many bytes against the keeper's quota, in addition to its content
+ * (our choice). It is a generous estimate of their overhead in RAM and on disk.
  */
 const OVERHEAD_BYTES = 128;
-/** The most items in one read, and the bytes after which it ends (our choice: they take a tenth of a second). */
+/**
+ * A keeper ends its answer to one read request after this many items, or this many bytes (our choice). A full answer
+ * takes about a tenth of a second.
+ */
 const MAX_READ = 4_096;
 const MAX_READ_BYTES: number = 2 ** 20;
 

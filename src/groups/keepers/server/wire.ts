@@ -57,7 +57,10 @@ export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
  */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
 export const MAX_MAILBOX_ITEM_BYTES = 4_096;
-/** How long a keeper retains an unused store, in ms (our choice: a month's holidays). */
+/**
+ * How long a keeper retains an unused store, in ms (our choice). The store then survives if all members are away for a
+ * month.
+ */
 export const UNUSED_STORE_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 /** The state that a keeper reports for a chain. */
@@ -116,14 +119,17 @@ export interface Put {
 }
 
 /**
- * A request to overwrite a stored item of a chain, which is allowed even if the store is read-only. Only the item's
- * uploader may send it: see uploader-id-commitment.ts.
+ * A request to overwrite a stored item of a chain, which is allowed even if the store is read-only. The keeper accepts
+ * it only from the device that uploaded the item.
  */
 export interface Replacement {
   readonly shelf: string;
   readonly chain: string;
   readonly number: number;
-  /** Proves that the sender uploaded the stored item: with the sender's id, the salt hashes to that item's nonce. */
+  /**
+   * A value that only the item's uploader knew until now. The stored item's nonce is a hash of this value and the
+   * uploader's id, so the keeper can check that the sender is the uploader.
+   */
   readonly salt: string;
   /** The new item, which must be as long as the stored one. */
   readonly item: Uint8Array;

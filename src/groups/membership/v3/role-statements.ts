@@ -1,6 +1,7 @@
 /**
- * The statements by which this device changes the roles of a group under protocol v3. As in `MembershipLog`, the caller
- * signs and merges each before it takes the next. A page loads this file with the first such change.
+ * The statements by which this device changes the roles of a group under protocol v3. The caller must sign each
+ * statement and merge it into the membership log before it takes the next. A page loads this file with the first such
+ * change.
  */
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';

@@ -18,7 +18,10 @@ import type { GrantNode } from './grant-tree.ts';
 import { evaluateFrom, recordedReign } from './owner-succession.ts';
 import { kindOf, QUOTAS } from './per-person-evaluation.ts';
 
-/** A node admits nobody once the group has this many grants that have not ended (our choice, as in v2). */
+/**
+ * A node admits nobody once the group has this many grants that have not ended (our choice). Group protocol v2 has the
+ * same limit.
+ */
 const MAX_OPEN = 256;
 /**
  * The share of a device's removal quota that is reserved for removals that its user asks for. The device automatically

@@ -8,8 +8,9 @@
  *     take-back header, with an empty commitment
  *
  * The hash chain's links, and the hashes by which changes name a message, cover the header alone, so erasing leaves the
- * hash chain whole. The salt is erased with the content, so the header cannot confirm a guess of that content. A
- * genuine header with anything else behind it is a blank entry. Nothing here throws for bad bytes.
+ * hash chain whole. The commitment is a hash of the content and of 16 random bytes, the salt. The salt is erased with
+ * the content, so the header cannot confirm a guess of that content. A genuine header with anything else behind it is a
+ * blank entry. Nothing here throws for bad bytes.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -77,7 +78,10 @@ export const DETACHED_MESSAGES: MessageCodec = {
   },
 };
 
-/** The erased form of a message: its header, with the take-back in place of its salt and content. */
+/**
+ * Builds the erased form of a message: its signed header, followed by the take-back. The content is left out, and so
+ * are the random bytes that were hashed with it for the header.
+ */
 export function erased({ signed, seenAt }: Entry, takeBack: Entry): Entry {
   const { entry } = read(concat([headerOf(signed), Uint8Array.of(TAKE_BACK), takeBack.signed]))!;
   return Object.assign(entry, { seenAt });
@@ -116,8 +120,8 @@ interface Parts {
   readonly entry: Entry;
   readonly commitment: Uint8Array;
   /**
-   * The bytes after the header: the content with the random salt of its commitment or, if the message is erased, the
-   * take-back.
+   * The bytes after the signed header. Normally these are the content, and the 16 random bytes that were hashed with it
+   * for the header. In an erased message, they are the take-back.
    */
   readonly rest: Uint8Array;
 }

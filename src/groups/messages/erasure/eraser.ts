@@ -23,7 +23,10 @@ import { isSamePerson, TakeBackTargetMatcher } from './take-back-target-matcher.
  * not decode the whole message log.
  */
 const HOLDERS = 'take-backs';
-/** The most blank entries, which are headers without content, held in memory (our choice: 4 MiB at most). */
+/**
+ * The most blank entries, which are headers without content, held in memory (our choice). This many headers take at
+ * most 4 MiB.
+ */
 const MAX_BLANKS = 4_096;
 /**
  * The database key prefix for the id of each message that arrived without content and waits for its take-back. Each is
