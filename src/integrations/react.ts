@@ -44,7 +44,7 @@ export function useGroup<T>(group: Group<T>): {
 
 /** The loading state of an attachment, as {@link useFile} returns it. */
 export interface ShownFile {
-  /** An object URL for the `src` of an `<img>`, an `<audio>` or a `<video>`. See `url` of `group.file`. */
+  /** An object URL for the `src` of an `<img>`, an `<audio>` or a `<video>`. */
   readonly url: string | undefined;
   readonly loadedBytes: number;
   /** The number of members that the file is loading from. 0 while no member who has it is online. */

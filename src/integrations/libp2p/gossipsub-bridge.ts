@@ -31,7 +31,10 @@ export interface GossipsubBridgeOptions {
   readonly waitMs?: number;
 }
 
-/** The most content hashes that each end of a bridge retains for deduplication (our choice: they take 2 MB). */
+/**
+ * The most content hashes that each end of a bridge retains for deduplication (our choice). This many take about 2 MB
+ * of memory.
+ */
 const MAX_SEEN = 10_000;
 /** The largest message to publish on gossipsub. go-libp2p accepts 1 MiB, which must include the message's envelope. */
 const MAX_MESSAGE_BYTES = 1_000_000;

@@ -23,7 +23,10 @@ import { draftKey } from './save-edits-while-disconnected.ts';
 import type { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
-/** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
+/**
+ * An update of this size or more is left to anti-entropy instead of broadcast (our choice). That is half of the 64 KiB
+ * that a message may have by default.
+ */
 const MAX_LIVE_BYTES = 32_768;
 /**
  * The largest single value in a Yjs document that can sync. Members accept up to 4 MiB in one part of an anti-entropy
