@@ -1,6 +1,8 @@
 /** The reserved paths and marks of the gossip wrapper, named as in Urbit's /lib/gossip. Sans-I/O. */
 
-/** Longest path, in bytes of UTF-8. Our choice: four times `MAX_NAME_BYTES`. */
+/**
+ * The longest subscription path, in bytes of UTF-8 (our choice). That is four times the 64 bytes that a name may have.
+ */
 export const MAX_PATH_BYTES = 256;
 
 /** The prefix of the paths, wires and keys of saved values that belong to wrappers such as `withGossip`. */

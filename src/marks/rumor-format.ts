@@ -31,7 +31,7 @@ const known = new Utf8DecodeCache(decodeMark);
 /** A parsed rumor. `payload` is a view of `bytes`; neither may be modified. */
 export interface WireRumor {
   readonly bytes: Uint8Array;
-  /** The rumor's first byte, 0 to 255, which is its format version. See {@link KNOWN_KINDS}. */
+  /** The rumor's first byte, 0 to 255, which is its format version. */
   readonly kind: number;
   readonly mark: Mark;
   readonly payload: Uint8Array;
@@ -83,8 +83,8 @@ function decodeMark(utf8: Uint8Array): Mark | undefined {
 const DOMAIN = encoder.encode('hearsay/1 datum');
 
 /**
- * The most topics, and the most marks for each, whose hash prefixes for rumor ids are cached (our choice: more than is
- * typical).
+ * The hash that gives a rumor's id begins with a prefix that depends only on the topic and the mark. The prefixes are
+ * cached for this many topics, and this many marks in each (our choice). A typical node has fewer.
  */
 const MAX_KNOWN = 64;
 

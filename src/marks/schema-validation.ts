@@ -30,7 +30,9 @@ export type OutputOf<S> = S extends StandardSchemaV1
 export type Validated =
   { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: string };
 
-/** The longest reason for a failed validation. Our choice: one line of diagnostic output. */
+/**
+ * The most characters in the text that says why data failed validation (our choice). The text should fit one log line.
+ */
 const MAX_REASON_CHARACTERS = 200;
 /** Matches the error that `safeParse` of zod 3 and 4 throws if a check is asynchronous. */
 const ASYNC_IN_ZOD = /encountered .*during synchronous parse/i;

@@ -21,9 +21,9 @@ export type CheckedToSend =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * The maximum number of trials that remove input values to learn whether the schema needs them (our choice: enough to
- * decide on 512 fields that a transform needs, or to find dozens of them among thousands). Each trial runs the schema
- * up to twice.
+ * To learn whether a schema needs some input values, it is run again without them. This is the most such trials
+ * (our choice). They suffice for 512 fields that are all needed, or to find dozens of needed fields among thousands.
+ * Each trial runs the schema up to twice.
  */
 const MAX_TRIES = 1_024;
 /**

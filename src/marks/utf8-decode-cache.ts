@@ -3,7 +3,10 @@
  * than parsing the rest of a rumor. Sans-I/O.
  */
 
-/** The number of slots, a power of two. Our choice: several times the marks and field names of a typical app. */
+/**
+ * The number of slots in the cache of decoded strings, a power of two (our choice). A typical app has far fewer
+ * distinct marks and field names.
+ */
 const SLOTS = 64;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
