@@ -52,7 +52,7 @@ export interface OverlayConfig {
   readonly dismissedMs: number;
   /**
    * The most neighbours that are leaves: peers that cannot be dialled, or that only receive or only send.
-   * @defaultValue 10 peers (our choice: enough when two of three peers are leaves)
+   * @defaultValue 10 peers (our choice: enough for an overlay in which two of every three peers are leaves)
    */
   readonly maxLeaves: number;
   /**
@@ -62,7 +62,7 @@ export interface OverlayConfig {
   readonly requestTimeoutMs: number;
   /**
    * The most Join and Neighbor requests of this node that await an answer.
-   * @defaultValue 16 (our choice: three full active views)
+   * @defaultValue 16 (our choice: enough to fill an active view of 5 peers three times over)
    */
   readonly maxRequests: number;
   /**
@@ -78,32 +78,34 @@ export interface OverlayConfig {
    */
   readonly maxRedirects: number;
   /**
-   * How long the return route of a forwarded Shuffle is remembered.
-   * @defaultValue 10,000 ms (our choice: 12 hops of 800 ms)
+   * How long a node that forwards a Shuffle remembers the previous hop, so that the reply can travel back.
+   * @defaultValue 10,000 ms (our choice: a Shuffle travels 6 hops out and its reply 6 hops back, and each hop may take
+   *   800 ms)
    */
   readonly walkMemoryMs: number;
   /**
    * The most forwarded Shuffles whose previous hop is remembered, so that the reply can travel back. The oldest is
    * forgotten first.
-   * @defaultValue 64 walks (our choice: a node typically handles 7 messages in one shuffle interval, so this leaves a
-   *   ninefold margin)
+   * @defaultValue 64 walks (our choice: a node typically handles 7 messages in one shuffle interval, and this is about
+   *   nine times as many)
    */
   readonly maxWalks: number;
   /**
    * The most Shuffles to forward for one neighbour in half a shuffle interval.
-   * @defaultValue 8 walks (our choice: a neighbour sends 0.6 in that time on average)
+   * @defaultValue 8 walks (our choice: a wide margin, since a correct neighbour sends 0.6 Shuffles in that time on
+   *   average)
    */
   readonly maxWalksPerNeighbor: number;
   /**
    * The first back-off before known peers are asked again to fill the active view; it doubles each time. Random walks
    * avoid links younger than this.
-   * @defaultValue 2,000 ms (our choice: longer than a ForwardJoin walks)
+   * @defaultValue 2,000 ms (our choice: longer than the random walk of a ForwardJoin takes)
    */
   readonly repairFirstMs: number;
   /**
    * The longest back-off between attempts to fill the active view. It is also how long this node remembers a peer whose
    * Neighbor request it refused, in order to introduce that peer to the next one that it refuses.
-   * @defaultValue 60,000 ms (our choice: a shuffle interval)
+   * @defaultValue 60,000 ms (our choice: the same as the default interval between two Shuffles)
    */
   readonly repairMaxMs: number;
 }

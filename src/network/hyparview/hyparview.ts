@@ -25,7 +25,10 @@ import { StepContext } from './step-context.ts';
 import { PartialViews } from './views/partial-views.ts';
 
 const SHUFFLE_JITTER_PERCENT = 10;
-/** The shuffle interval is multiplied by this while membership does not change (our choice: to 8 minutes). */
+/**
+ * The shuffle interval is multiplied by this while membership does not change (our choice). The default interval of one
+ * minute then becomes 8 minutes.
+ */
 const IDLE_SHUFFLE_FACTOR = 8;
 
 export class HyParView {

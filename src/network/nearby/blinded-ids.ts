@@ -11,8 +11,8 @@ const CODE_DIGITS = 6;
 
 export interface BlindedId {
   /**
-   * The text that stands for the peer id in an mDNS announcement: 16 hex digits of salt, then 16 of the id's salted
-   * hash.
+   * The text that stands for the peer id in an mDNS announcement: 16 random hex digits, then 16 hex digits of a hash of
+   * those and the peer id.
    */
   readonly shown: string;
   /**
@@ -24,8 +24,8 @@ export interface BlindedId {
 
 /**
  * Blinds a peer id with a salted hash, so that only those who know the id recognise it in an mDNS announcement.
- * @param salt 16 hex digits. More are ignored, so a received blinded id, which begins with its salt, can be passed
- *   whole
+ * @param salt 16 random hex digits, which are hashed with the id so that the result differs each time. More are
+ *   ignored, so a received blinded id, which begins with its salt, can be passed whole
  */
 export function blindedIdOf(peer: PeerId, salt: string): BlindedId {
   const own = salt.slice(0, SALT_DIGITS);

@@ -13,7 +13,10 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Announcement } from './dns-sd-record.ts';
 
-/** How long an instance name, port and salt are used before they rotate. */
+/**
+ * How long this node keeps its mDNS instance name, listening port and blinded peer id. It then changes all three, so
+ * that observers cannot track it.
+ */
 export const ROTATE_MS: number = 15 * 60_000;
 /** How many times each new mDNS announcement or query is sent, because Wi-Fi loses packets. */
 const SEND_COUNT = 2;
@@ -78,7 +81,7 @@ export type NearbyInput =
 export type NearbyEffect =
   | { readonly type: 'Query' }
   | { readonly type: 'Announce' }
-  /** Choose a new mDNS instance name, listening port and salt, so that observers cannot track this node. */
+  /** Choose a new mDNS instance name, listening port and blinded peer id, so that observers cannot track this node. */
   | { readonly type: 'Rotate' }
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
   /** Dial a host whose mDNS announcement has the tag (salted hash) of a topic in which this node has no neighbour. */

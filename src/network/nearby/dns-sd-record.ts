@@ -4,7 +4,10 @@
  */
 import { isPersonName } from '../../marks/name-validation.ts';
 
-/** The number of topic tags in an mDNS announcement, padded with decoys (our choice: they fit into one TXT string). */
+/**
+ * The number of topic tags, which are hashes of topic names, in every mDNS announcement (our choice). A node with fewer
+ * topics adds decoys. This many tags fit into one string of a DNS TXT record.
+ */
 export const MAX_TAGS = 16;
 /** The service type of DNS-SD. */
 export const SERVICE = '_hearsay._tcp.local';
@@ -13,7 +16,10 @@ export interface Announcement {
   /** The instance name: 16 random hex digits. */
   readonly id: string;
   readonly port: number;
-  /** The blinded peer id: 16 hex digits of salt and 16 of a hash. Only peers that know the id can recognise it. */
+  /**
+   * The blinded peer id: 16 random hex digits, then 16 hex digits of a hash of those and the peer id. Only peers that
+   * know the id can recognise it.
+   */
   readonly disguise?: string | undefined;
   /** 16 topic tags of 8 hex digits. Members of a topic or group recognise its tag; to others all look random. */
   readonly members?: readonly string[] | undefined;

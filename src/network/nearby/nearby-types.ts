@@ -14,7 +14,7 @@ export interface NearbyPerson {
   /** The display name that the person chose. It is not verified. */
   readonly name: string;
   /**
-   * Starts pairing with the person, to become pals. Resolves once they have called `greet` for you, too.
+   * Starts pairing with the person, to become pals. Resolves once they have started pairing with you, too.
    * @throws HearsayError `HEARSAY_UNREACHABLE`; `HEARSAY_REFUSED` if they stopped searching, or after three pairings
    *   whose code you did not accept; `HEARSAY_TIMEOUT` when the search ends
    */
@@ -22,7 +22,8 @@ export interface NearbyPerson {
 }
 
 /**
- * The result of pairing, once two people have called `greet` for each other. Both must compare `code` and then accept.
+ * The result of pairing, once two people in a local network have each chosen the other. Both must compare `code` and
+ * then accept.
  */
 export interface Greeted {
   readonly peer: PeerId;

@@ -2,7 +2,7 @@
  * Pairing by a short authentication string: two people rule out a man in the middle by comparing six digits.
  *
  *   1. Each side sends a commitment to a random nonce.
- *   2. A side that has the other's commitment, and whose user has chosen ("greeted") the other, reveals its nonce.
+ *   2. A side that has the other's commitment, and whose user has chosen to pair with the other, reveals its nonce.
  *   3. The digits derive from both ids and both nonces.
  *
  * An attacker must choose its nonces before it knows the nonces of the two people, so it succeeds once in a million

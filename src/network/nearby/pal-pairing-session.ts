@@ -1,5 +1,5 @@
 /**
- * One search for people on the LAN, from start to end: dials the people whom the user greets, runs the pairing, and
+ * One search for people on the LAN, from start to end: dials the people whom the user chooses, runs the pairing, and
  * adds accepted people as pals. I/O adapter.
  */
 import { filter, firstValueFrom, ReplaySubject, Subscription, takeUntil } from 'rxjs';

@@ -56,8 +56,8 @@ import { TopicNames } from './wire/blinded-topic-names.ts';
 const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-server.ts'));
 
 /**
- * The most peers for which to remember address hints: unsigned addresses that other peers gave for them (our choice:
- * the members of a hundred groups).
+ * The most peers for which to remember address hints: unsigned addresses that other peers gave for them (our choice).
+ * That is enough for a hundred groups of ten members.
  */
 const MAX_HINTED_PEERS = 1_000;
 
@@ -96,8 +96,8 @@ export interface NetworkLayerOptions {
 }
 
 /**
- * The most peers to keep links to when the node connects to every member that it learns of, with `discover('all')` (our
- * choice: far below `limits.maxLinks`).
+ * The most peers to keep links to when the node connects to every member that it learns of, with `discover('all')`
+ * (our choice). That leaves most of a node's 256 links, the default limit, for other uses.
  */
 export const MAX_MEMBERS = 64;
 
@@ -355,7 +355,7 @@ export class NetworkLayer {
 
   /**
    * Opens a LAN listener that accepts a connection only if its URL ends in `/near/<access key>`, and `admits` approves
-   * that key. See {@link Links.openGate}.
+   * that key.
    */
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
     return this.#links.openGate(address, admits);

@@ -8,8 +8,8 @@ import type { Connection } from '../../transport/transport.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 
 /**
- * The overhead that the rate limit charges for each message, so that empty messages count too (our choice: about the
- * headers of a small packet).
+ * The overhead that the rate limit charges for each message, so that empty messages count too (our choice). It is about
+ * the size of a small packet's headers.
  */
 const MESSAGE_COST_BYTES = 64;
 /** The shortest throttling pause, so that a rate-limited circuit does not keep the relay busy. */

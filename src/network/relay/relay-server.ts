@@ -29,7 +29,7 @@ const IDLE_ROUNDS = 3;
  * other after 15 s of silence, but in hidden browser tabs only every two minutes.
  */
 const IDLE_CALL_ROUNDS = 9;
-/** The most standby connections of one peer with a reservation (our choice: twice as many as the client opens). */
+/** The most standby connections of one peer with a reservation (our choice). A correct peer opens half as many. */
 const MAX_WAITING = 4;
 /**
  * The most idle (standby) connections whose peers have not yet presented the secret that proves their reservation. Each

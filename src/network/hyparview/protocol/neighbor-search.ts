@@ -18,7 +18,10 @@ import type { PendingRequest } from './pending-requests.ts';
 
 const U32 = 2 ** 32;
 const REPAIR_JITTER_PERCENT = 50;
-/** Neighbours that suffice for connectivity (our choice: with three each, a random overlay is connected). */
+/**
+ * The number of neighbours at which a node counts as well connected (our choice). A random graph in which every node
+ * has three neighbours is almost certainly connected.
+ */
 export const ENOUGH_NEIGHBORS = 3;
 
 export class NeighborSearch {

@@ -18,7 +18,10 @@ import { AddressRecordCache } from './record-cache.ts';
 
 /** The most addresses to remember for one peer at which a dial has succeeded (our choice). */
 export const MAX_WORKED = 8;
-/** The most topics to remember; the least recently joined goes first (our choice: our benchmarks use 200). */
+/**
+ * The most topics whose members the address book remembers (our choice). The least recently joined topic is dropped
+ * first. The limit leaves room for the 200 topics that the benchmarks run on one node.
+ */
 const MAX_TOPICS = 256;
 
 /** The result of `AddressBook.learn`. `changed`: the record replaced the one in the book. */
@@ -38,7 +41,8 @@ export interface AddressBookOptions {
   /** Whether the user added this peer. A peer that merely added the user does not count, since anybody can. */
   isPal(peer: PeerId): boolean;
   /**
-   * Whether this node may dial the address when it comes from a peer that is no pal. See untrusted-address-guard.ts.
+   * Whether this node may dial the address when it comes from a peer that is no pal. The check keeps strangers from
+   * directing dials into private networks.
    */
   allows(address: string): boolean;
 }

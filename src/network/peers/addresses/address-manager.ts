@@ -17,12 +17,15 @@ import type { AddressRecord, RecordReason } from './address-record.ts';
 export const BOOK_KEY = 'address-book';
 /** The key, in the node's database, of the sequence number of this node's latest address record. */
 const SEQ_KEY = 'address-seq';
-/** The delay that batches writes of the address book (our choice: lost changes are learned again on connect). */
+/**
+ * How long changes to the address book are collected before they are written to disk (our choice). A crash may lose
+ * them, but the node learns them again when it connects.
+ */
 const WRITE_DELAY_MS = 1_000;
 /**
- * How long changes to the lists of topics' members are batched before they are written to disk. The lists change often
- * while an overlay forms (our choice: with 200 topics, a write each second would take a third of an idle node's CPU
- * time).
+ * How long changes to the lists of topics' members are batched before they are written to disk (our choice). The lists
+ * change often while an overlay forms. With 200 topics, a write each second would take a third of an idle node's CPU
+ * time.
  */
 const TOPICS_WRITE_DELAY_MS = 10_000;
 
@@ -43,7 +46,8 @@ export interface AddressManagerOptions {
   readonly maxTopicRecords: number;
   isPal(peer: PeerId): boolean;
   /**
-   * Whether this node may dial the address when it comes from a peer that is no pal. See untrusted-address-guard.ts.
+   * Whether this node may dial the address when it comes from a peer that is no pal. The check keeps strangers from
+   * directing dials into private networks.
    */
   allows(address: string): boolean;
   /** This node has signed a new address record, which all linked peers must get. */

@@ -18,15 +18,18 @@ import { peerIdOf, verify } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
 
-/** Largest encoded record (our choice: eight addresses of about 40 characters fit). */
+/**
+ * The largest encoded address record, in bytes (our choice). It has room for the maximum of eight addresses, at about
+ * 40 characters each.
+ */
 export const MAX_RECORD_BYTES = 512;
 /** The most addresses in one record (our choice). */
 export const MAX_RECORD_ADDRESSES = 8;
 /** The furthest in the future that a record may expire (our choice). */
 export const MAX_RECORD_LIFE_MS: number = 72 * 60 * 60 * 1000;
 /**
- * The lifetime of this node's address records (our choice: a day below `MAX_RECORD_LIFE_MS`, the longest that peers
- * accept, because this node may link to a peer whose clock is a day behind).
+ * The lifetime of this node's address records (our choice). Peers refuse a record that expires more than 72 hours
+ * ahead. This is a day less, so that a peer whose clock is a day behind still accepts the record.
  */
 export const RECORD_LIFE_MS: number = 48 * 60 * 60 * 1000;
 

@@ -5,7 +5,7 @@ import { isRelayAddress } from '../../../transport/address/relay-and-lan-url-pat
 /** The result of requesting a port mapping, which only a listening node does. `shared`: carrier-grade NAT. */
 export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed' | 'shared';
 
-/** The reachability of a node. See `HearsayNode.reach`. */
+/** Whether and how other peers can connect to this node. */
 export interface Reach {
   /**
    * The scope from which the node can be dialled. `anybody`: everywhere. `through-friends`: through pals that act as

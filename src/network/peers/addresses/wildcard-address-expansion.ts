@@ -2,7 +2,10 @@
 import { localHosts } from '#platform';
 import { hostPrefix, isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 
-/** The most IPv4 addresses to announce (our choice: a record holds eight addresses, and two may be relay addresses). */
+/**
+ * The most IPv4 addresses to announce (our choice). An address record holds only eight addresses, and must have room
+ * for others, such as two at relays.
+ */
 const MAX_IPV4_HOSTS = 4;
 /** The most IPv6 addresses to announce: one global, and one for the LAN. */
 const MAX_IPV6_HOSTS = 2;

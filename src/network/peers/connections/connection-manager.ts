@@ -44,8 +44,8 @@ const ADDRESS_REDIAL_MS = 10_000;
  */
 const LINGER_MS = 1_000;
 /**
- * The interval between two rounds of asking mutual pals for the addresses of pals without a link, ± 50 % (our choice:
- * the same as between a topic's attempts to heal a partition).
+ * The interval at which this node asks its mutual pals for the addresses of pals to which it has no link (our choice).
+ * Each wait varies by ± 50 %. A topic's overlay tries to heal partitions equally often.
  */
 const FIND_INTERVAL_MS = 60_000;
 /**
@@ -53,7 +53,10 @@ const FIND_INTERVAL_MS = 60_000;
  * sample is taken.
  */
 const MAX_SOUGHT = 16;
-/** Relays at which to hold a reservation (our choice: two, so that one may be offline). */
+/**
+ * The number of relays at which this node holds a reservation (our choice). With two, it stays reachable while one is
+ * offline.
+ */
 const MAX_RESERVATIONS = 2;
 /**
  * The back-off after a relay reservation was lost or failed to open. A relay that refused is asked again after `max`.

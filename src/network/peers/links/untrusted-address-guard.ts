@@ -20,19 +20,19 @@ import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;
 /**
- * The size of the cache that maps an address to its private network, if it is on one (our choice: about as many
- * addresses as 500 address records hold).
+ * The size of the cache that maps an address to its private network, if it is on one (our choice). That is about two
+ * addresses for each of the 500 address records that a node stores by default.
  */
 const MAX_KNOWN = 1_000;
 /**
  * The size limit of two tables: the hosts whose recent dials are counted for the rate limit, and the hosts that are
- * trusted because the user named them or a pal was reached there (our choice: ten times as many hosts as a topic dials
- * in a minute).
+ * trusted because the user named them or a pal was reached there (our choice). That is about ten times as many hosts as
+ * one topic's overlay dials in a minute.
  */
 const MAX_HOSTS = 1_000;
 /**
- * The most dials a minute to one host, at addresses that a pal announced but was never reached at (our choice: about as
- * many as the redial back-off allows in the first minute).
+ * The most dials a minute to one host, at addresses that a pal announced but was never reached at (our choice). The
+ * normal back-off between redials allows about as many in its first minute.
  */
 const MAX_DIALS_FOR_PAL = 10;
 

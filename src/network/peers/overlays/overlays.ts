@@ -68,7 +68,7 @@ export interface OverlaysPort {
 const WINDOW_MS = 10_000;
 /**
  * The most topic names to remember for one link, from requests that were declined because the topic was not open here
- * (our choice: more topics than any node runs).
+ * (our choice). A node is not expected to run more topics than this.
  */
 const MAX_DECLINED = 256;
 /**

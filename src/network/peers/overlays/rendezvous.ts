@@ -38,13 +38,13 @@ export interface RendezvousPort {
  */
 const SEEK_AFTER_MS = 1_000;
 /**
- * The most introduced peers that wait to be probed for shared topics (our choice: eight nodes may each introduce eight
- * peers at once).
+ * The most introduced peers that wait to be probed for shared topics (our choice). One introduction names up to eight
+ * peers, so this has room for eight introductions at once.
  */
 const MAX_WAITING = 64;
 /**
- * The most peers to remember as having answered a request for introductions (our choice: more bootstrap nodes than
- * anybody configures).
+ * The most peers to remember as having answered a request for introductions (our choice). That is far more than the
+ * bootstrap nodes that a user configures.
  */
 const MAX_INTRODUCERS = 256;
 

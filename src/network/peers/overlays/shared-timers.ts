@@ -7,8 +7,9 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
 
 /**
- * The width of the time slots (buckets) in which timers fire together, and so the most that a timer is late. Timers up
- * to this long are not coalesced (our choice: topics shuffle once a minute).
+ * Timers that are due within the same time slot of this width fire together, so a timer is at most this late
+ * (our choice). That is little against the minute between two Shuffles of a topic. Timers that are no longer than one
+ * slot fire on time.
  */
 const BUCKET_MS = 10_000;
 

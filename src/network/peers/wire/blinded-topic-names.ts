@@ -10,13 +10,13 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { TOPIC_NAME_BYTES } from './messages.ts';
 
 /**
- * The most blinded topic names cached for one peer (our choice: more topics than any node runs). A full cache is
- * cleared.
+ * The most blinded topic names cached for one peer (our choice). A node is not expected to run more topics than this. A
+ * full cache is cleared.
  */
 const MAX_KNOWN = 4_096;
 /**
- * The most peers whose blinded topic names are cached (our choice: far more than can have a link, because peers that
- * this node only tried to reach have entries too).
+ * The most peers whose blinded topic names are cached (our choice). That is far more than a node has links, because
+ * peers that it only tried to reach have entries too.
  */
 export const MAX_PEERS = 4_096;
 

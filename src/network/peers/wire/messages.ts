@@ -42,7 +42,7 @@ export type NodeMessage =
    */
   | { readonly type: 'Barrier'; readonly number: number }
   | { readonly type: 'BarrierAck'; readonly number: number }
-  /** A message of a topic's overlay: see src/network/hyparview/messages.ts. */
+  /** A HyParView message, such as a Join or a Shuffle, for the overlay of one topic. */
   | { readonly type: 'Overlay'; readonly topic: string; readonly payload: Uint8Array }
   /** Asks for a peer's address. The answer, if there is one, is that peer's Record. */
   | { readonly type: 'Find'; readonly peer: PeerId }
@@ -79,7 +79,10 @@ const knownMarks = /* @__PURE__ */ new Utf8DecodeCache(decodeText);
 /** The longest reason in a refusal or a Kick, in bytes of UTF-8 (our choice). */
 const MAX_REASON_BYTES = 256;
 const MAX_RECORD_BYTES = 512;
-/** Largest overlay message: eight address records, and the size of a ninth for the other fields (our choice). */
+/**
+ * The largest HyParView message, in bytes (our choice). A message lists up to eight address records, and the size of a
+ * ninth is allowed for its other fields.
+ */
 export const MAX_OVERLAY_BYTES: number = 9 * MAX_RECORD_BYTES;
 
 const TYPES = [

@@ -54,8 +54,8 @@ export interface MessageRouterPort {
 }
 
 /**
- * The most unsolicited address records from a peer on one link (our choice: it sends one on connect, and one a day or
- * for each change). Each costs a signature check.
+ * The most unsolicited address records from a peer on one link (our choice). Each costs a signature check. A correct
+ * peer sends far fewer: one when it connects, then one a day and one whenever its addresses change.
  */
 const MAX_RECORDS_PER_LINK = 1_000;
 
