@@ -154,7 +154,7 @@ const OBJECT_APP: Readonly<Record<keyof ObjectApp<unknown>, true>> = { ...SHARIN
 
 /**
  * Events that an agent emits while it starts come before anybody can subscribe, so `events$` replays them to each
- * subscriber, up to this many (our choice: more than a person reads).
+ * subscriber, up to this many (our choice).
  */
 export const MAX_START_EVENTS = 100;
 

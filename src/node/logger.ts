@@ -43,8 +43,8 @@ const NODE_LEVELS: Partial<Record<NodeEvent['type'], Level>> = {
 const ERRORS: ReadonlySet<string> = new Set(['failed', 'store-failed', 'stopped']);
 
 /**
- * The size of the token bucket that rate-limits log lines with the same text, since peers can cause such lines without
- * end (our choice: more lines than anybody reads).
+ * Log lines with the same text are rate-limited, since peers can cause them without end. This many may be logged in a
+ * burst (our choice).
  */
 const BURST_LINES = 200;
 const LINES_PER_SECOND = 5;

@@ -320,7 +320,10 @@ function overlayIn({ overlay = {} }: NodeOptions): OverlayOptions {
   return { ...overlay };
 }
 
-/** Derives the network's 32-byte key from its password. scrypt makes guessing slow; the network id is its salt. */
+/**
+ * Derives the network's 32-byte key from its password. scrypt makes guessing slow. It also hashes in the network's id,
+ * so that one password gives different keys in different networks.
+ */
 function networkKeyOf(password: string, network: string): Promise<Uint8Array> {
   // With a cost of 2^15 (r = 8, p = 1), each guess of the password takes 32 MiB of memory.
   return primitives().scrypt(Buffer.from(password, 'utf8'), Buffer.from(`hearsay/1 network\0${network}`, 'utf8'), 15);

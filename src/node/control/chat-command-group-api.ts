@@ -15,7 +15,10 @@ import { removeMember } from './remove-member.ts';
 import { changeRole, leaveGroup, rolesOf } from './role-changes.ts';
 import type { RoleChange, ShownRoles } from './role-changes.ts';
 
-/** How many stored messages a chat shows first (our choice: a screen). */
+/**
+ * How many of the latest stored messages the `chat` command prints when it starts (our choice). They fill about one
+ * screen.
+ */
 const LATEST = 20;
 /**
  * To learn whether an attachment is on this computer, the chat waits this long for its first progress event (our

@@ -10,7 +10,7 @@ import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts
 
 export class NearbyPeopleSearch {
   readonly #node: HearsayNode;
-  /** The people with whom the user has begun to pair (`greet`) during this search of the local network, by peer id. */
+  /** The people with whom the user has begun to pair during this search of the local network, by peer id. */
   readonly #greeted = new Map<string, Greeted>();
   /**
    * A subscription to `node.nearby$`, which keeps the search of the local network running between the command's

@@ -34,12 +34,12 @@ export type ControlRequest =
   | { readonly do: 'link'; readonly answer?: LinkAnswer | undefined }
   /**
    * Begins to befriend somebody in the local network. `person` is an `id` from `nearby`. Returns `{ peer, code }` once
-   * that person has greeted this node, too.
+   * that person has chosen to pair with this node, too.
    */
   | { readonly do: 'greet'; readonly person: string }
   /**
-   * Befriends a peer in the local network, once the user has compared the pairing code from the request `greet`.
-   * Returns once the peer has accepted this node, too.
+   * Befriends a peer in the local network, once the user has compared the pairing code that both screens show. Returns
+   * once the peer has accepted this node, too.
    */
   | { readonly do: 'accept'; readonly peer: string }
   /** Creates an invite to become pals, and returns its link. */

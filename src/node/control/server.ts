@@ -23,14 +23,17 @@ const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'))
 
 /** The most concurrent clients (our choice: enough for a person with a few terminals). */
 const MAX_CONNECTIONS = 16;
-/** How long a client may take to send its request (our choice: client and node are on one machine). */
-const REQUEST_TIMEOUT_MS = 5_000;
 /**
- * Backpressure: once a client has left this many bytes unread, further replies are queued (our choice: the same bound
- * as in the web page's server).
+ * How long a client may take to send its request (our choice). The client runs on the same machine as the node, so it
+ * normally needs far less.
  */
+const REQUEST_TIMEOUT_MS = 5_000;
+/** Backpressure: once a client has left this many bytes unread, further replies are queued (our choice). */
 const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
-/** The most queued replies for one client (our choice: as many as a reader of a topic may leave unread). */
+/**
+ * The most replies that are queued for a client that reads too slowly (our choice). A client that falls further behind
+ * gets an error.
+ */
 const MAX_WAITING = 1_000;
 
 /**

@@ -16,7 +16,7 @@ import { unloggedRun } from './object-without-replay.ts';
 
 /**
  * The most tasks, such as deliveries of group messages, in the agent's event queue at once, so that pokes are not
- * starved (our choice: as many events as one turn handles).
+ * starved (our choice). An agent handles at most this many events in one turn of the event loop.
  */
 const MAX_QUEUED_TASKS = 256;
 

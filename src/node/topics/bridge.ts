@@ -103,7 +103,8 @@ type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOption
 
 /**
  * A bridge can delay each message, in case another bridge between the same topics copies it first. This is the most
- * messages that it delays at a time (our choice: 64 MB if all have the largest size).
+ * messages that it delays at a time (our choice). At the default limit of 64 KiB for each message, they take at most
+ * about 64 MB.
  */
 const MAX_WAITING = 1_000;
 

@@ -325,9 +325,7 @@ export class SharedTopic {
     this.#events.complete();
   }
 
-  /**
-   * Takes back the messages that a closed reader left unread, for the next reader. See {@link ReaderFanOut.takeBack}.
-   */
+  /** Takes back the messages that a closed reader left unread, for the next reader. */
   takeBack(unread: readonly TopicMessage[]): void {
     this.#inbox.takeBack(unread);
   }

@@ -61,7 +61,7 @@ export type TopicEvent =
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: string }
   /** A slow subscription has lost `count` messages since it last read one. */
   | { readonly type: 'Lagged'; readonly count: number; readonly subscription: TopicSubscription }
-  /** `count` messages came while there was no reader, and could not be kept: see `limits.maxUnread`. */
+  /** `count` messages were dropped: they came while there was no reader, and exceeded `limits.maxUnread`. */
   | { readonly type: 'Missed'; readonly count: number }
   /**
    * This node is leaving, and the neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`, or
