@@ -7,7 +7,10 @@ import type { Bowl, Effect } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 
 const PREFIX = '/blocked/';
-/** The maximum number of devices that the user can block. Our choice: the default of `limits.maxPals`. */
+/**
+ * The maximum number of devices that the user can block (our choice). It equals the number of pals that a node may have
+ * by default.
+ */
 export const MAX_BLOCKED = 10_000;
 
 export function isBlockedIn(saved: Bowl['saved'], device: PeerId): boolean {

@@ -5,7 +5,7 @@
 
 /** The longest invite link, in characters. Fits eight of the longest addresses. */
 const MAX_LINK_LENGTH = 6_000;
-/** The longest text that is searched for an invite link (our choice: a long mail). */
+/** The longest text that is searched for an invite link (our choice). A long email, pasted whole, still fits. */
 const MAX_TEXT_LENGTH = 100_000;
 /** The most invite links in one text whose signatures are checked (our choice). */
 const MAX_LINKS = 16;

@@ -24,7 +24,7 @@ import { findLinks } from './find-pasted-invite.ts';
 
 /** The most addresses in an invite: the same limit as in the address records that peers exchange. */
 const MAX_INVITE_ADDRESSES = 8;
-/** How long an invite is valid by default. Our choice. */
+/** How long an invite is valid by default (our choice). */
 export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 
 /**

@@ -58,8 +58,8 @@ interface LegacyInvite {
 export const MAX_PEOPLE = 32;
 const PREFIX = '/invite/';
 /**
- * The most invites that a node retains. Our choice: a program that makes a new invite at each start can start a
- * thousand times before its first invite is evicted, and so stops working.
+ * The most invites that a node retains (our choice). Past it, an old invite is evicted and stops working. A program
+ * that makes a new invite at each start can start a thousand times before that happens.
  */
 const MAX_INVITES = 1_000;
 const DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/1 invite token');

@@ -44,8 +44,8 @@ export interface InvitePort {
 }
 
 /**
- * The longest lifetime of an invite. Our choice: as long as a node retransmits the `hey` that tells a peer that it was
- * added.
+ * The longest lifetime of an invite (our choice). It equals the 30 days for which a node keeps retransmitting a `hey`,
+ * which tells a peer that it was added.
  */
 const MAX_INVITE_LIFE_MS = RETRY_FOR_MS;
 
@@ -122,7 +122,7 @@ export class Invites {
     return this.command({ type: 'invite', invites });
   }
 
-  /** The remaining uses of an invite link. See `node.pals.placesLeft`. */
+  /** How many more times an invite link can be used. */
   placesLeft(link: string): number {
     const token = this.#ownToken(link);
     const { people, by, expiresMs, group, isOwn }: SavedInvite = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;

@@ -26,7 +26,7 @@ export interface SentGesture extends Gesture {
  * or `bye`, and reveals that a peer has lost its data: test/rules.md#p8.
  */
 export interface Hello {
-  /** The random id of the sender's database, as in {@link SentGesture}. */
+  /** The random id of the sender's database. If it differs from the last one received, the sender has lost its data. */
   readonly incarnation: string;
   /** The last `hey` or `bye` that the sender made to the receiver. */
   readonly mine: Gesture | null;

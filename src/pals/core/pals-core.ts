@@ -17,8 +17,8 @@ import type { Friends } from './pal-table.ts';
 import type { PalRecord, PalsEffect, PalsEvent, PalsInput, PalsNotice, PalsOptions, PalsRefusal } from './types.ts';
 
 /**
- * The fraction of `maxPals` up to which the table accepts unknown peers that add this node. Our choice: a flood of fake
- * peers must leave room for the people whom the user adds.
+ * Unknown peers that add this node may fill the table of pals only up to this fraction of `maxPals` (our choice). A
+ * flood of fake peers then still leaves room for the people whom the user adds.
  */
 const STRANGERS_SHARE = 3 / 4;
 

@@ -13,10 +13,7 @@ export interface PalRecord {
   readonly mine: (Gesture & { readonly acked: boolean }) | null;
   /** The peer's last friendship message to this node: `hey` if it has added this node, `bye` if it has dropped it. */
   readonly theirs: Gesture | null;
-  /**
-   * The id of the peer's database, as last received. A different id means that the peer has lost its data. See
-   * {@link SentGesture}.
-   */
+  /** The id of the peer's database, as last received. A different id means that the peer has lost its data. */
   readonly incarnation: string | null;
 }
 
