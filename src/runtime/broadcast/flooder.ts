@@ -176,8 +176,8 @@ const MAX_QUEUED = 2_048;
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
 /**
- * The longest that a Receipt waits for a frame to piggyback on (our choice: half of `LAZY_MS`, the delay of the Offers
- * that it can cancel).
+ * The longest that a Receipt waits for another frame to piggyback on (our choice). Other members delay their Offers of
+ * a message by 1 s, and need not send them once they learn of the Receipt. So it waits only half that time.
  */
 export const RECEIPT_MS = 500;
 /**

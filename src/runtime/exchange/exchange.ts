@@ -120,8 +120,9 @@ const MAX_EXTENDED = 2_048;
  */
 const DISCREET_MS = 120_000;
 /**
- * The most known peers (our choice: four times the most links of a node). Beyond this number, the pal that has been
- * offline longest is forgotten, and rumors are no longer retained for that pal.
+ * The most peers that the exchange remembers (our choice). That is four times a node's default limit of 256 links.
+ * Beyond this number, the pal that has been offline longest is forgotten, and rumors are no longer retained for that
+ * pal.
  */
 const MAX_PEERS = 1_024;
 
@@ -245,7 +246,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /**
    * Ends recovery, after the whole journal is replayed.
-   * @param handed the app's saved cursor: see {@link handed}
+   * @param handed the app's saved cursor: the number, in the topic's log, up to which it has processed the rumors
    */
   restored(handed: number): void {
     this.#log.restored(handed);
@@ -395,7 +396,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Queues a rumor with which the app greets one new subscriber. The rumor need not be in the topic's log.
+   * Queues a rumor that the app sends to one new subscriber alone, such as its current state. The rumor need not be in
+   * the topic's log.
    * @returns `false` if the subscriber's queue is full
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {

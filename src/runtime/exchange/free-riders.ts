@@ -8,18 +8,20 @@
 
 const CHECK_INTERVAL_MS = 60_000;
 /**
- * How many new rumors this node must receive before it judges a neighbour. Our choice: enough to tell a correct
- * neighbour, which sends this node four in five of all rumors, from a free rider, which sends less than one in eight.
+ * A free rider is a neighbour that receives rumors but hardly forwards any. This node judges a neighbour only after
+ * this many new rumors (our choice). That is enough to tell them apart: a correct neighbour sends about 13 of 16
+ * rumors, and a free rider fewer than 2.
  */
 const JUDGE_AFTER = 16;
 /**
- * A neighbour that sends less than this share of the rumors that this node receives counts as a free rider (our choice:
- * in a topic with many authors, a correct neighbour sends four in five).
+ * A neighbour that sends less than this share of the rumors that this node receives counts as a free rider
+ * (our choice). The margin is wide: in a topic with many authors, a correct neighbour sends this node four in five of
+ * all rumors.
  */
 const SHARE = 1 / 8;
 /**
- * While this many neighbours do forward rumors, no free rider is reported (our choice: if each node had only two such
- * neighbours, the overlay could be partitioned).
+ * While at least this many neighbours forward rumors, those that do not (free riders) are tolerated (our choice). If
+ * each node had only two forwarding neighbours, the overlay could be partitioned.
  */
 const ENOUGH = 3;
 

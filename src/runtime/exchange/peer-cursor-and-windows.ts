@@ -6,8 +6,8 @@ import { assert } from '../../base/errors.ts';
 import { ACK_AT, ACK_DELAY_MS, ID_AT, keyOf } from './rumor-frame-format.ts';
 
 /**
- * The flow-control window, in unacknowledged records (our choice: several turns of a busy node). A slower peer receives
- * the rest later, from the log.
+ * The flow-control window: the most records that may be sent to a peer and not yet acknowledged (our choice). A busy
+ * node sends this many in several turns of its event loop. A slower peer receives the rest later, from the log.
  */
 const WINDOW = 2_048;
 /**
@@ -20,7 +20,9 @@ const INITIAL_RING_SIZE = 64;
 /** A pal's cursor is saved when it has moved this far. After a crash, up to this many rumors are offered again. */
 const SAVE_CURSOR_AT = 64;
 
-/** A rumor with which the app greets one new subscriber. It need not be in the topic's log. */
+/**
+ * A rumor that the app sends to one new subscriber alone, such as its current state. It need not be in the topic's log.
+ */
 export interface FirstAnswer {
   /** The encoded rumor, as a Rumor record of a frame (rumor-frame-format.ts). */
   readonly record: Uint8Array;
@@ -92,11 +94,12 @@ export class Peer {
    */
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
-  /** The rumors with which the app greets this new subscriber (first answers), until the window has room for them. */
+  /** The rumors that the app sends to this new subscriber alone (first answers), until the window has room for them. */
   readonly answers: FirstAnswer[] = [];
   /**
-   * The app can greet a new subscriber with rumors for that subscriber alone ({@link FirstAnswer}). This is the total
-   * size of such rumors in memory for this peer: those not sent yet, and those that were offered and may be requested.
+   * The app can send a new subscriber rumors that are for that subscriber alone ({@link FirstAnswer}). This is the
+   * total size of such rumors in memory for this peer: those not sent yet, and those that were offered and may be
+   * requested.
    */
   answerBytes = 0;
   /**
@@ -207,8 +210,8 @@ export class Peer {
   }
 
   /**
-   * Retains a rumor with which the app greets this new subscriber alone, so that a Want for it can be answered. Call
-   * this just before {@link addInFlight} gives the rumor's Offer a sequence number.
+   * Retains a rumor that the app sends to this new subscriber alone, so that a Want for it can be answered. Call this
+   * just before {@link addInFlight} gives the rumor's Offer a sequence number.
    */
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);

@@ -59,8 +59,8 @@ const HOUR_SECONDS = 3_600;
 /** The most rumors that stay cached after a read from the journal, since several peers may ask for the same rumor. */
 const MAX_LOADED = 16;
 /**
- * The bound on bytes waiting for the disk (our choice: as much as may wait in an agent's queue). Beyond the bound, the
- * disk is taken to be full or too slow, and new rumors are refused.
+ * The most bytes of rumors that may wait to be written to disk (our choice). An agent's event queue has the same limit
+ * by default. Beyond it, the disk is taken to be full or too slow, and new rumors are refused.
  */
 const MAX_UNWRITTEN_BYTES: number = 16 * 1024 * 1024;
 

@@ -155,7 +155,8 @@ export class RumorSender {
   }
 
   /**
-   * Queues a rumor with which the app greets a new subscriber, unless the subscriber has it already.
+   * Queues a rumor that the app sends to one new subscriber alone (a first answer), unless the subscriber has it
+   * already.
    * @returns `false` if the first answers that wait for this subscriber would exceed `maxAnswerBytes`
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
@@ -249,7 +250,7 @@ export class RumorSender {
   }
 
   /**
-   * Answers a Want that the topic's log cannot serve. If the requested rumor is one with which the app greeted this new
+   * Answers a Want that the topic's log cannot serve. If the requested rumor is one that the app meant for this new
    * subscriber alone, sends it. Otherwise sends a Rumor record without a body, which says that the rumor is gone.
    */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {

@@ -20,8 +20,8 @@ import type { RumorTable } from './rumor-table.ts';
  */
 const SAMPLE_RECORDS = 64;
 /**
- * How many of the newest rumors are scanned when a peer is checked for spam. Our choice: the checks of a peer that
- * sends without pause then cost half a second of CPU a day.
+ * How many of the newest rumors are scanned when a peer is checked for spam (our choice). With this bound, checking a
+ * peer that sends without pause costs half a second of CPU time a day.
  */
 const LOOK_BACK = 1_024;
 /**

@@ -16,8 +16,9 @@ const wantTimeoutMs = (bytes: number): number => 1_000 + Math.min(bytes, 2 ** 20
  */
 const DISTRUST_MS = 600_000;
 /**
- * The maximum number of offered rumors that may be missing at once (our choice: eight full flow-control windows).
- * Beyond it, the peer with the most offers of missing rumors is disconnected.
+ * The most rumors that peers have offered and this node has not received yet (our choice). One peer's flow-control
+ * window holds 2,048 Offers, so this allows eight full windows. Beyond it, the peer with the most such Offers is
+ * disconnected.
  */
 const MAX_WANTED = 16_384;
 

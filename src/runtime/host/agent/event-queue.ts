@@ -1,6 +1,6 @@
 /**
  * The FIFO queue of one agent's events. `limits.maxQueuedEvents` and `limits.maxQueuedBytes` bound the events that may
- * be refused (see `isRefusable`).
+ * be refused.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';

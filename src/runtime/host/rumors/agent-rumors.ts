@@ -54,8 +54,8 @@ const RETAINED_SHARE = 1 / 16;
  */
 const CHECKPOINT_AT_REST = 512;
 /**
- * A running agent writes a checkpoint after this many rumors, which bounds the replay after a crash (our choice:
- * checkpoints then cost 26 bytes of the journal for each rumor).
+ * A running agent writes a checkpoint after this many rumors, which bounds the replay after a crash (our choice). A
+ * checkpoint takes up to 832 KiB of the journal, which at this interval is 26 bytes for each rumor.
  */
 const CHECKPOINT_EVERY: number = 2 * MAX_RUMORS;
 /**
@@ -227,7 +227,7 @@ export class AgentRumors {
     for (const { id } of rumors) this.#exchange.withdraw(halfOf(id));
   }
 
-  /** Queues a first answer: a rumor with which the agent greets one new subscriber. */
+  /** Queues a first answer: a rumor that the agent sends to one new subscriber alone. */
   answer(subscriber: Subscriber, { id, body, hops }: Extract<Effect, { type: 'answer' }>): void {
     const to = this.#exchange.known(subscriber.peer);
     if (to !== undefined && !this.#exchange.firstAnswer(to, halfOf(id), body, hops)) subscriber.tooSlow();

@@ -7,8 +7,9 @@ import { Buffer } from '#platform';
 import type { Store } from '../../../store/store.ts';
 
 /**
- * A rumor or timer is skipped once the process has died this many times while delivering it. Our choice: a limit of
- * three was too low, since a busy node that was killed a thousand times then skipped a harmless message.
+ * A rumor or timer is skipped once the process has died this many times while delivering it (our choice). The process
+ * may also die for unrelated reasons: with a limit of three, a busy node that was killed a thousand times skipped a
+ * harmless message.
  */
 const MAX_CRASHES = 5;
 

@@ -8,7 +8,10 @@ import type { RumorRoute } from '../../exchange/delivery-diagnostics.ts';
 
 export interface ExplainPort {
   readonly our: PeerId;
-  /** The route of a rumor that is held for proxy passing. */
+  /**
+   * Looks up a rumor that this node holds for proxy passing: the peer that it came from, its remaining hops, and the
+   * proxy to which it was passed, if any.
+   */
   readonly held: (
     id: string,
   ) => (Pick<RumorRoute, 'hops' | 'from'> & { readonly proxy: PeerId | undefined }) | undefined;

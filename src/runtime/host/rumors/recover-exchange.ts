@@ -8,8 +8,8 @@ import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
 import type { RumorPart, Store } from '../../../store/store.ts';
 
 /**
- * The most parts (one turn's journal entries each) that recovery replays before it yields to the event loop (our
- * choice: about a millisecond of work).
+ * At a start, the journal's entries are replayed one recorded turn at a time. The replay yields to the event loop after
+ * this many turns (our choice), which take about a millisecond.
  */
 const PARTS_AT_ONCE = 256;
 

@@ -7,7 +7,7 @@ import { encodeToSend } from '../../../marks/payload-cbor-codec.ts';
 
 /**
  * The bytes by which a payload on a link may exceed `limits.maxPayloadBytes`, so that the largest rumor still fits when
- * it is wrapped in a poke (our choice, generous).
+ * it is wrapped in a poke (our choice).
  */
 const HEADER_BYTES = 128;
 
@@ -27,7 +27,7 @@ export class OutgoingFact {
   #payload: Uint8Array | undefined;
   #fault: Error | undefined;
 
-  /** @param maxBytes the size limit of the fact's data when they are encoded for a link. See {@link maxWireBytes} */
+  /** @param maxBytes the size limit of the fact's data when they are encoded for a link */
   constructor({ mark, data }: MarkedData, maxBytes: number) {
     this.mark = mark;
     this.data = data;
