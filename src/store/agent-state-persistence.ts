@@ -11,13 +11,13 @@ import type { SavedAgent } from './store.ts';
 
 const MAX_NUMBER = 255;
 /**
- * The read-ahead of a scan over an agent's saved values, in bytes. Our choice: room for about a thousand messages of a
- * group.
+ * The read-ahead of a scan over an agent's saved values, in bytes (our choice). About a thousand messages of a group
+ * fit into one such read.
  */
 export const READ_BYTES: number = 1024 * 1024;
 /**
- * The size limit of the cache {@link PreloadedStates}. Our choice: the default `maxSavedBytes`. An agent whose state
- * does not fit is read from the database when it starts.
+ * The most bytes of agents' saved values that are read and cached while the store opens (our choice). By default one
+ * agent may save this much. An agent whose values do not fit reads them from the database when it starts.
  */
 const MAX_PRELOADED_BYTES: number = 64 * 1024 * 1024;
 

@@ -51,8 +51,8 @@ import { SenderHashTags } from './seen/sender-hash-tags.ts';
 import type { EventChanges, CommitCallback, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
 
 /**
- * How long the agent states that were read while the store opened stay cached. Our choice: ten times as long as a slow
- * node takes to start.
+ * How long the agent states that were read while the store opened stay cached (our choice). That is ten times as long
+ * as a slow node takes to start its agents, which read them.
  */
 const PRELOAD_LIFETIME_MS = 30_000;
 const NO_IDS = new Uint8Array(0);

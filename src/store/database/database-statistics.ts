@@ -48,8 +48,8 @@ export interface AgentInspection {
 }
 
 /**
- * The most attempts at a consistent copy, since a busy node changes its files during the copy. Our choice: 1 copy in 12
- * was inconsistent when measured.
+ * The most attempts at a consistent copy of the database, whose files a busy node may change during the copy
+ * (our choice). In a measurement 1 copy in 12 was inconsistent, so five failures in a row are very unlikely.
  */
 const MAX_COPIES = 5;
 

@@ -13,9 +13,9 @@ interface CompactableDatabase {
 
 export const KEYS: { readonly keyEncoding: 'view' } = { keyEncoding: VIEW.keyEncoding };
 /**
- * The least reclaimable size that justifies a compaction. Our choice: the size of LevelDB's memtable. A higher
- * threshold saves no work, and makes closing wait longer for a running compaction (measured on a busy disk: up to 2 s
- * for 4 MiB, up to 13 s for 16 MiB).
+ * The least reclaimable size that justifies a compaction (our choice). It equals the size of LevelDB's memtable. A
+ * higher threshold saves no work, and makes closing wait longer for a running compaction (measured on a busy disk: up
+ * to 2 s for 4 MiB, up to 13 s for 16 MiB).
  */
 export const WORTHWHILE_BYTES: number = 4 * 1024 * 1024;
 

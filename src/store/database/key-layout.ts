@@ -33,7 +33,7 @@ export function schemaBytes(version: number): Uint8Array {
   return Uint8Array.from(String(version), (digit) => digit.charCodeAt(0));
 }
 
-/** The length of a time bucket: the ids that entered the seen-set within it expire together (our choice: 6 hours). */
+/** The length of a time bucket: the ids that entered the seen-set within it expire together (our choice). */
 export const BUCKET_MS: number = 6 * 60 * 60 * 1000;
 
 /** A position in the seen-log (the seen-set on disk), which is ordered by time bucket, then by sequence number. */

@@ -26,8 +26,8 @@ const TABLE_END = '57fb808b247547db';
 /** Matches LevelDB's message, in its file LOG, about corrupt entries that it dropped from its write-ahead log. */
 const DROPPED: RegExp = /[0-9]+\.log: dropping [0-9]+ bytes; .*/;
 /**
- * The size of LevelDB's block cache. Our choice: small, enough for a few full batches of the seen-log (256 KiB each),
- * since a running node rarely reads.
+ * The size of LevelDB's block cache (our choice). It is small because a running node rarely reads the database. It
+ * holds four of the seen-log's batches, which have up to 256 KiB each.
  */
 const CACHE_BYTES: number = 1024 * 1024;
 

@@ -13,7 +13,7 @@ import { withChecksum, writeChecksum, withoutChecksum } from './checksum.ts';
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyLevel = AbstractLevel<any, any, any>;
 
-/** The database as hearsay uses it: each read and write names its key and value encodings, see {@link VIEW}. */
+/** The database as hearsay uses it: each read and write names its key and value encodings. */
 export type Database = AbstractLevel<string | Uint8Array | Buffer, unknown, unknown>;
 
 /** The options that make keys and values bytes, whatever the database's default encodings are. */
@@ -102,7 +102,10 @@ export function rootCause(error: unknown): { readonly code: unknown; readonly me
   return { code: root?.code, message: String(root?.message ?? root) };
 }
 
-/** The read-ahead of a range scan, in entries. Our choice: more than a few hundred is no faster. */
+/**
+ * How many entries a range scan fetches from the database at a time (our choice). Scans get no faster beyond a few
+ * hundred.
+ */
 const READ_AHEAD = 1000;
 
 /**

@@ -25,8 +25,8 @@ type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined;
 /** `STEPS[n]` migrates from schema n + 1 to n + 2. Never change a step that was released. */
 const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll];
 /**
- * The most entries and bytes that a migration rewrites in one atomic write. Our choice: room for a few of the
- * seen-log's values, which have up to 256 KiB each.
+ * The most entries and bytes that a migration rewrites in one atomic write (our choice). The bytes leave room for a few
+ * of the seen-log's batches, which have up to 256 KiB each.
  */
 const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;

@@ -10,8 +10,9 @@ import { VIEW } from './level-helpers.ts';
 import type { Database } from './level-helpers.ts';
 
 /**
- * The free space that recovery requires, since LevelDB turns its write-ahead log into a table of up to 4 MiB. Our
- * choice: 16 MiB must be free, and a trial write of 8 MiB must succeed.
+ * The free disk space that is required before the database is reopened after a failed write (our choice). On opening,
+ * LevelDB turns its write-ahead log into a table of up to 4 MiB, and this is four times that. A trial write of 8 MiB
+ * must also succeed.
  */
 const MIN_FREE_BYTES: number = 16 * 1024 * 1024;
 const TRIAL_BYTES: number = 8 * 1024 * 1024;

@@ -62,8 +62,8 @@ export interface SegmentPlan {
 }
 
 /**
- * The upper bound on a segment's target size. A segment is read with one `readFile`, which Node limits to 2 GiB. Our
- * choice: much less, to save RAM.
+ * The upper bound on a journal segment's target size (our choice). A segment is read into RAM whole, so the bound is
+ * far below the 2 GiB that Node's `readFile` allows.
  */
 const MAX_SEGMENT_BYTES: number = 256 * 1024 * 1024;
 

@@ -73,7 +73,7 @@ export class WriteBehind {
     return this.#hasFailed && this.#end - this.#checkpoint > MAX_STUCK_BYTES;
   }
 
-  /** Whether a write has failed, so that the database must be recovered (see `Recover`) before the next one. */
+  /** Whether a write has failed, so that the database must be recovered before the next one. */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }

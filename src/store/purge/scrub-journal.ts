@@ -12,8 +12,8 @@ import { nameOf } from '../journal/write-behind.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 
 /**
- * Scrubbed records are written back whenever this many bytes of them have accumulated. Our choice: as much as the
- * write-behind buffer holds.
+ * Journal records from which erased values were removed are written back whenever this many bytes of them have
+ * accumulated (our choice). Pending changes to the database are flushed at the same size.
  */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;
 

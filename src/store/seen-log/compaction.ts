@@ -16,28 +16,31 @@ import type { BatchSequenceNumberAllocator } from './batch-sequence-number-alloc
 
 const loadMerging = /* @__PURE__ */ lazily(() => import('./merge-batches.ts'));
 
-/** How often expired rumor ids are deleted. Our choice: often enough, since ids expire in six-hour buckets. */
+/**
+ * How often expired rumor ids are deleted (our choice). Ids expire together in six-hour buckets, so an hourly check is
+ * often enough.
+ */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
 /**
- * The fraction by which the seen-log may hold more ids than the seen-set's limit (`maxSeen`) before it is truncated.
- * Our choice: 1.6 % more disk, and few deletes.
+ * The fraction by which the seen-log may hold more ids than the seen-set's limit (`maxSeen`) before it is truncated
+ * (our choice). The excess costs 1.6 % more disk space, and lets ids be deleted in a few large steps.
  */
 const SLACK = 1 / 64;
 /**
- * The number of new id records that triggers a merge of the seen-log's small batches. Our choice: slightly more than a
- * full batch of 256 KiB. Large merges cost memory: with five nodes, merging 800,000 records at once took 200 MiB of
- * RAM, of which 20 MiB stayed allocated.
+ * The number of new id records that triggers a merge of the seen-log's small batches. This many records are slightly
+ * more than a full batch of 256 KiB (our choice). Large merges cost memory: with five nodes, merging 800,000 records at
+ * once took 200 MiB of RAM, of which 20 MiB stayed allocated.
  */
 const MERGE_EVERY = 8_192;
 /**
- * A batch of the seen-log with at least this many id records is not worth merging. Our choice: about half of a full
- * batch, so that any two smaller batches roughly fit into one.
+ * A batch of the seen-log with at least this many id records is not worth merging (our choice). That is about half of a
+ * full batch, so any two smaller batches roughly fit into one.
  */
 const LARGE_BATCH: number = MERGE_EVERY / 2;
 /**
  * The seen-log gains a record each time that an id's entry changes, usually two for each id. Once it has more than
- * `MAX_RECORDS_PER_ID` times `limits.maxSeen` records, all of it is rewritten with one record for each id. Our choice:
- * twice the usual number.
+ * `MAX_RECORDS_PER_ID` times `limits.maxSeen` records, all of it is rewritten with one record for each id (our choice).
+ * That limit is twice the usual two records for each id.
  */
 const MAX_RECORDS_PER_ID = 4;
 /** The key under which the node saves the {@link CompactionState}, as two u32. */

@@ -1,11 +1,11 @@
 /** A growable byte buffer for id records, with spare space for a checksum. Sans-I/O. */
 import { CHECKSUM_BYTES } from '../database/checksum.ts';
 
-/** The initial capacity, which doubles as needed. Our choice: enough for a few dozen ids. */
+/** The buffer's initial capacity in bytes, which doubles as needed (our choice). A few dozen id records fit. */
 const FIRST_BYTES = 2 * 1024;
 /**
- * The largest backing array that is reused or preallocated. Our choice: one and a half times a full batch of the
- * seen-log, which has 256 KiB.
+ * The largest backing array that is reused or preallocated (our choice). It holds a full batch of the seen-log,
+ * 256 KiB, with half as much again to spare.
  */
 const MAX_REUSED_BYTES: number = 384 * 1024;
 const NONE = new Uint8Array(0);

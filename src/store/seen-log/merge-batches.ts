@@ -16,11 +16,14 @@ import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';
 
 /**
- * The size up to which small batches of ids are merged into one database value. Our choice: a million ids are then 140
- * batches.
+ * The size up to which small batches of ids are merged into one database value (our choice). At 36 bytes for each id
+ * record, a million ids then take about 140 database values.
  */
 const FULL_BYTES: number = 256 * 1024;
-/** The bytes that are read and processed in one event-loop turn. Our choice: a few ms of work. */
+/**
+ * The most bytes of the seen-log that a merge reads and processes in one turn of the event loop (our choice). That
+ * takes a few ms.
+ */
 const READ_BYTES: number = 256 * 1024;
 
 /** A run of adjacent batches of the seen-log that are merged into one. */

@@ -8,7 +8,10 @@ import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/k
 import type { LogPosition } from '../database/key-layout.ts';
 import type { DiskSpaceReclaimer } from '../database/disk-space-reclaimer.ts';
 
-/** The read-ahead of a scan, in bytes. Our choice: a few full batches of ids, which have 256 KiB each. */
+/**
+ * How many bytes a scan of the seen-log fetches from the database at a time (our choice). That is four full batches of
+ * ids, which have 256 KiB each.
+ */
 const READ_AHEAD_BYTES: number = 1024 * 1024;
 
 /**

@@ -11,8 +11,8 @@ import { openStore } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 
 /**
- * An import of a seen-set writes this many entries in each commit, with up to `MAX_COMMITS_IN_FLIGHT` commits at once.
- * Our choice: each commit has 36 KiB of id records, and the disk is never idle.
+ * An import of a seen-set writes this many entries in each commit, with up to `MAX_COMMITS_IN_FLIGHT` commits at once
+ * (our choice). One commit then has about 36 KB of id records, and overlapping commits keep the disk busy.
  */
 const ENTRIES_PER_COMMIT = 1000;
 const MAX_COMMITS_IN_FLIGHT = 4;

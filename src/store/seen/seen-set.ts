@@ -15,12 +15,13 @@ import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**
  * While a full seen-set has no id older than this many time buckets, eviction is fair, not FIFO: it takes an id of the
- * peer that sent the most, so that a flood cannot push out the ids of other peers. Our choice: 24 hours.
+ * peer that sent the most, so that a flood cannot push out the ids of other peers. The buckets span 24 hours
+ * (our choice).
  */
 const FAIR_BUCKETS: number = (24 * 60 * 60 * 1000) / BUCKET_MS;
 /**
  * Fair eviction looks for an id from the peer that sent the most ids, and scans at most this many slots for one. If it
- * finds none, the oldest id is evicted. Our choice: the scan takes 10 microseconds.
+ * finds none, the oldest id is evicted (our choice). A scan of this many slots takes about 10 microseconds.
  */
 const MAX_SEARCHED = 1024;
 

@@ -11,7 +11,8 @@ import type { IdHashKey } from './id-ring.ts';
 export const SOURCES_SECRET_BYTES = 8;
 
 /**
- * The capacity of the cache from peer id to hash, which is cleared when full. Our choice: four times `limits.maxLinks`.
+ * The capacity of the cache from peer id to hash, which is cleared when full (our choice). That is four times a node's
+ * default limit of 256 links.
  */
 const MAX_KNOWN = 1_024;
 
