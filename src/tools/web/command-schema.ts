@@ -11,7 +11,7 @@ export const MAX_TEXT = 2_000;
 const MAX_NAME = 40;
 /** The longest invite link, in characters: enough for eight of the longest addresses. */
 const MAX_LINK = 8_000;
-/** The most attachments of one message (our choice: an afternoon's photos). */
+/** The most files that the web page may attach to one message (our choice). */
 export const MAX_FILES = 20;
 
 const text = z.string().min(1).max(MAX_TEXT);

@@ -24,8 +24,8 @@ export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' |
 /** The minimum interval between refreshes of a message's delivery states, since its trace events come in bursts. */
 const THROTTLE_MS = 80;
 /**
- * The most records of a message crossing a link that are buffered for messages that are not in the view model yet (our
- * choice: more than one message's fan-out).
+ * The node may report that a message crossed a link before the page's view model has that message. This is the most
+ * such reports to buffer (our choice). One message causes fewer, even if it crosses every link.
  */
 const MAX_EARLY = 1_000;
 /** The number of recent messages whose delivery states are refreshed when pals, links or the config change. */

@@ -14,7 +14,10 @@ import { isEditable, textOf } from './message-text.ts';
 
 /** The most messages of a group that a page gets. It gets the latest ones. */
 const MAX_STORED = 100;
-/** The most attachments of one message that a page gets (our choice: five times as many as a page may send). */
+/**
+ * The most attachments of one message that a page gets (our choice). The page itself attaches at most 20 files, and
+ * this leaves a margin for messages from other apps.
+ */
 const MAX_FILES = 100;
 /** The minimum interval between progress updates for one download. */
 const PROGRESS_MS = 250;

@@ -108,10 +108,7 @@ export class NodeBackend implements PageSource {
     return this.model.read(listener);
   }
 
-  /**
-   * Shows the gossip messages archived in earlier runs, and archives new ones. See {@link
-   * GossipAppObserver.useArchive}.
-   */
+  /** Shows the gossip messages archived in earlier runs, and archives new ones. */
   useArchive(archive: SavedGossipMessages): void {
     this.#app.useArchive(archive);
   }

@@ -4,7 +4,7 @@ import type { PeerMetrics } from '../../base/metrics-types.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { PersonView } from './page-protocol.ts';
 
-/** The most people on a page, connected ones first (our choice: the table stays readable). */
+/** The most people that the web page lists, connected ones first (our choice). A longer table would be hard to read. */
 const MAX_PEOPLE = 150;
 
 /** Maps each device to its person's id. The user's devices map to this node's id. */

@@ -1,7 +1,7 @@
 /** Bounds the web page's messages per conversation, so that a busy one evicts nothing from the others. */
 import type { MessageView } from './page-protocol.ts';
 
-/** The most messages retained per conversation (our choice: more than anybody scrolls through). */
+/** The most messages retained per conversation (our choice). A user rarely scrolls back further. */
 const MAX_MESSAGES = 200;
 
 /**

@@ -19,7 +19,10 @@ import type {
   PageListener,
 } from './page-protocol.ts';
 
-/** The most activity entries retained for a new page's snapshot (our choice: more than anybody scrolls through). */
+/**
+ * The most entries of the activity log that are retained to show on a newly opened page (our choice). A user rarely
+ * scrolls back further.
+ */
 const MAX_ACTIVITY = 200;
 /**
  * The most message transmissions from peer to peer that are remembered, so that a newly opened page can animate them.
@@ -27,8 +30,8 @@ const MAX_ACTIVITY = 200;
  */
 const MAX_HOPS = 2_000;
 /**
- * The most attachments whose download progress is retained for a new page's snapshot (our choice: those of the latest
- * messages).
+ * The most attachments whose download progress is retained to show on a newly opened page (our choice). That covers the
+ * attachments of the latest messages.
  */
 const MAX_FILES = 1_000;
 

@@ -5,13 +5,16 @@ import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { printable } from '../terminal-output.ts';
 import { settingText } from './config.ts';
 
-/** The most pals that the status lists. Those with the earliest next dial come first (our choice: one screen). */
+/**
+ * The most pals that `hearsay status` lists, so that they fit on one screen (our choice). Those with the earliest next
+ * dial come first.
+ */
 const MAX_PALS = 20;
 /** The status says how long a pal has been offline once that time reaches this threshold. */
 const LONG_SECONDS = 60 * 60;
 /**
- * The status suggests removing a pal who has been offline this long. Our choice: 30 days, as long as a node retransmits
- * an unacknowledged `hey`.
+ * The status suggests removing a pal who has been offline this long (our choice). After these 30 days, a node also
+ * stops retransmitting a `hey` that the pal has not acknowledged.
  */
 const GONE_SECONDS = 30 * 24 * 60 * 60;
 

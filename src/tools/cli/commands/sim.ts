@@ -94,7 +94,10 @@ function addPeople(sim: Command, terminal: Terminal): void {
     .option('--dialable <share>', 'doors: share of the nodes that others can dial', parseNumber, dialable);
 }
 
-/** The largest edge list file that `--graph` reads (our choice: about 64 bytes for each of at most 2,000,000 edges). */
+/**
+ * The largest edge list file that `--graph` reads (our choice). A graph may have 2,000,000 edges, and this allows about
+ * 64 bytes for each.
+ */
 const MAX_GRAPH_BYTES: number = 128 * 2 ** 20;
 
 function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph'] {

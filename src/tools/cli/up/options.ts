@@ -51,9 +51,12 @@ export interface UpOptions {
   readonly json?: true;
 }
 
-/** The default hop limit of messages, the same as in `node.join`. */
+/** The default hop limit of messages. Topics of `node.join` have the same default. */
 const FIRST_HOPS = 15;
-/** A shorter network password draws a warning, since brute force can guess it (our choice: three words). */
+/**
+ * A network password with fewer characters draws a warning, since brute force can guess it (our choice). Three short
+ * words reach this length.
+ */
 const SAFE_PASSWORD_LENGTH = 12;
 
 /**

@@ -26,8 +26,8 @@ export interface UpSettings {
 /** The longest interval between random messages: one day. Node's timers overflow after 24 days. */
 export const MAX_PERIOD_S = 86_400;
 /**
- * The most addresses in the setting `connect`, which lists peers to stay linked to (our choice: more than anybody
- * types).
+ * The most addresses in the setting `connect`, which lists peers to stay linked to (our choice). A user is unlikely to
+ * enter more by hand.
  */
 const MAX_ADDRESSES = 32;
 

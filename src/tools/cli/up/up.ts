@@ -35,8 +35,8 @@ import type { PeerLists, UpSettings } from './settings-agent.ts';
 /** The default seconds between random messages, as in p2pgossip, the command that `hearsay up` replaces. */
 const DEFAULT_PERIOD_S = 5;
 /**
- * How long the first line of standard input waits for a peer to subscribe. Our choice: enough for a dial, a redial and
- * a handshake.
+ * How long `hearsay up` waits for a peer to subscribe before it publishes the first line of standard input
+ * (our choice). That is enough time for a failed dial, a second dial and a handshake.
  */
 const FIRST_LISTENER_MS = 10_000;
 

@@ -9,8 +9,8 @@ import { MinHeap } from '../min-heap.ts';
 /** The virtual start time: 2026-01-01T00:00Z. */
 const START_MS = 1_767_225_600_000;
 /**
- * The most virtual time that {@link VirtualTime.until} waits (our choice: the longest back-off before a node redials a
- * pal).
+ * The most virtual time that {@link VirtualTime.until} waits (our choice). It equals the longest back-off before a node
+ * redials a pal, so a wait can outlast that back-off.
  */
 const UNTIL_TIMEOUT_MS = 600_000;
 

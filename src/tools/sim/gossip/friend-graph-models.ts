@@ -16,8 +16,9 @@ export type GraphName = (typeof GRAPH_NAMES)[number];
 /** Share of the edges of a Watts-Strogatz graph that are rewired to a random node (our choice). */
 const REWIRED_SHARE = 0.1;
 /**
- * The probability that a new edge closes a triangle in the Holme-Kim graph model (our choice: the clustering
- * coefficient is then 0.16, near the 0.15 of the New Orleans Facebook graph in the KONECT collection of networks).
+ * The probability that a new edge closes a triangle in the Holme-Kim graph model (our choice). The clustering
+ * coefficient is then 0.16. That is near the 0.15 of a real social graph, the New Orleans Facebook graph in the KONECT
+ * collection of networks.
  */
 const TRIAD_SHARE = 0.5;
 /**
