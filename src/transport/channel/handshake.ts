@@ -41,7 +41,7 @@ export interface Party {
   readonly network: NetworkKey;
   /** The X25519 static secret key, 32 bytes. */
   readonly staticSecret: Uint8Array;
-  /** Binds the static key to the identity. See static-key-certificate.ts. */
+  /** A certificate in which the Ed25519 identity signs the Noise static key, which binds that key to the peer id. */
   readonly certificate: Uint8Array;
 }
 

@@ -14,7 +14,7 @@ export const STABLE_MS = 5_000;
 
 /**
  * How long a direct link may take to answer a ping, once a relayed connection to the same peer suggests that the link
- * is dead (our choice: the handshake timeout).
+ * is dead (our choice). A new connection gets the same time for its handshake.
  */
 const PROBE_TIMEOUT_MS = 5_000;
 

@@ -5,7 +5,7 @@ import type { NodeLimits } from '../../base/limits.ts';
 /** Identifies a connection from its dial or acceptance until it closes. The core counts ids up and never reuses one. */
 export type ConnectionId = number;
 
-/** The reason that a transport gives when a socket died (see ConnectionListener). */
+/** The reason for closing that a transport reports when a connection's socket died. */
 export const LOST = 'lost';
 
 /**

@@ -28,7 +28,8 @@ import type { Finding } from './liveness.ts';
 
 /**
  * How long a peer may take to answer a ping after this machine woke up or changed networks, before its link counts as
- * dead (our choice: five slow round trips, yet short enough that a dead link is replaced within 5 s).
+ * dead (our choice). That is five times a slow round trip of 300 ms, yet short enough that a dead link is replaced
+ * within 5 s.
  */
 const WAKE_TIMEOUT_MS = 1_500;
 

@@ -8,8 +8,8 @@ import { nextTurn } from '#platform';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
 /**
- * The time budget for handling received messages in one event-loop turn (our choice: too short to notice, and a hundred
- * times what most messages take).
+ * The time budget for handling received messages in one event-loop turn (our choice). A user does not notice a pause
+ * this short, and about a hundred typical messages fit into it.
  */
 const TURN_MS = 10;
 /**

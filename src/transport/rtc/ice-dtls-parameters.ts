@@ -2,7 +2,7 @@
 
 /** An ICE candidate: a UDP address at which an endpoint may be reachable. */
 export interface Candidate {
-  /** An IP address, or an mDNS name; see {@link isMdnsName}. */
+  /** An IP address, or an mDNS name (`<uuid>.local`) behind which a browser hides its address. */
   readonly host: string;
   readonly port: number;
 }

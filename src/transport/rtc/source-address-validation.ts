@@ -11,8 +11,8 @@ import { ICE_TEXT } from './ice-dtls-parameters.ts';
 import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stun.ts';
 
 /**
- * The most STUN challenges that may await an answer (our choice: at 10,000 spoofed packets a second, a real caller
- * still has 100 ms to answer).
+ * The most STUN challenges that may await an answer (our choice). Even if 10,000 spoofed packets a second each cause a
+ * challenge, that of a real caller stays for 100 ms, in which it can answer.
  */
 export const MAX_CHALLENGES = 1_024;
 /**

@@ -22,7 +22,10 @@ const FINGERPRINT = 0x8028;
 const FINGERPRINT_MASK = 0x5354554e;
 const CONTROLLED = 0x8029;
 
-/** The STUN server's rate limit (our choice: a peer asks once or twice for each connection attempt). */
+/**
+ * The most requests that the STUN server answers in a second (our choice). That is ample, since a peer asks only once
+ * or twice for each connection attempt.
+ */
 const MAX_ANSWERS_PER_SECOND = 100;
 
 export interface BindingRequest {

@@ -12,8 +12,8 @@ import type { UdpSender } from './source-address-validation.ts';
 import { ignore, reply } from './listener-to-endpoint-udp-proxy.ts';
 
 /**
- * The most IP addresses of this machine that each get a UDP socket (our choice: the addresses that peers are likeliest
- * to reach are bound first, and most further ones belong to the virtual networks of containers).
+ * The most IP addresses of this machine that each get a UDP socket (our choice). The addresses that peers are likeliest
+ * to reach are bound first. Most further ones belong to the virtual networks of containers.
  */
 const MAX_OWN = 16;
 

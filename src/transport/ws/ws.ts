@@ -27,8 +27,8 @@ import { WsConnection } from './ws-connection.ts';
 
 const DEFAULT_MAX_SOCKETS = 1024;
 /**
- * The share of `maxSockets` that sockets may take before they have upgraded from HTTP to WebSocket (our choice: with
- * the default `maxSockets`, the remaining sockets are three times the default `limits.maxLinks`).
+ * The share of `maxSockets` that sockets may take before they have upgraded from HTTP to WebSocket (our choice). With
+ * the default limits, the other three quarters are still three times as many sockets as a node may have links.
  */
 const PENDING_UPGRADE_SHARE = 1 / 4;
 
@@ -61,7 +61,10 @@ const HTTP_OPTIONS = {
 
 /** The largest HTTP response header that a dial accepts. */
 const MAX_ANSWER_BYTES = 4_096;
-/** The most IP addresses of one host name to dial (our choice: a dial lasts 5 s, and attempts start 250 ms apart). */
+/**
+ * The most IP addresses of one host name to dial (our choice). Attempts start 250 ms apart, so the last starts within
+ * 2 s, well before the dial times out at 5 s.
+ */
 const MAX_IPS = 8;
 /** A dial fails after this much silence. The abort signal limits the dial as a whole. */
 const DIAL_SILENCE_MS = 5_000;
