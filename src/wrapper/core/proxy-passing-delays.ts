@@ -15,8 +15,8 @@ export const EMBARGO_MEAN_MS = 15_000;
 export const EMBARGO_MAX_MS = 110_000;
 
 /**
- * With proxy passing, outgoing rumors are delayed to hide their author: by 250 ms on average, at most 2 s (our choice:
- * this cap shortens only one delay in 3,000).
+ * With proxy passing, each outgoing rumor is delayed by a random time to hide its author (our choice). The delay is
+ * exponentially distributed with a mean of 250 ms, and capped at 2 s. Only one delay in 3,000 reaches that cap.
  */
 export const LEAVE_MEAN_MS = 250;
 export const LEAVE_MAX_MS = 2_000;

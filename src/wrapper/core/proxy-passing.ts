@@ -93,7 +93,7 @@ export class ProxyPassing<Body> {
 
   /**
    * Starts holding a rumor for proxy passing. After a random delay it goes to a proxy, or to all subscribers. A rumor
-   * that is already held came back in a loop, and takes another route.
+   * that is already held came back in a loop, and is sent on again after a new delay.
    * @param isBeingDelivered the agent is about to receive the rumor, and the caller will then call {@link delivered}
    * @returns whether the rumor goes to a proxy first
    */
@@ -208,8 +208,8 @@ export class ProxyPassing<Body> {
   }
 
   #again(rumor: HeldRumor<Body>, { from, hops }: Passed<Body>): void {
-    // The local agent published a rumor that this node already holds for proxy passing. The rumor stays on its route,
-    // and must not be delivered to the agent that wrote it.
+    // The local agent published a rumor that this node already holds for proxy passing. The rumor continues its walk
+    // through the proxies, and must not be delivered to the agent that wrote it.
     if (from === this.#context.our) {
       rumor.delivered = true;
       return;

@@ -1,8 +1,8 @@
 /**
  * Chooses proxies for rumors, and avoids those that failed. With `pass: true`, a rumor goes to a random proxy half of
- * the time, as in Urbit. With `pass: 'stem'`, it follows a route that is fixed for some minutes, as in Dandelion++
- * (Fanti et al., 2018). See test/rules.md#publishing-and-passing and test/rules.md#stem. No peer ever learns about
- * another's failures. Sans-I/O.
+ * the time, as in Urbit. With `pass: 'stem'`, each node's choice of proxies is fixed for some minutes, as in
+ * Dandelion++ (Fanti et al., 2018). See test/rules.md#publishing-and-passing and test/rules.md#stem. No peer ever
+ * learns about another's failures. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
@@ -20,7 +20,7 @@ export const MAX_FAILURES = 3;
 export const BLOCKED_MS: number = 24 * 60 * 60_000;
 /**
  * An epoch, during which `pass: 'stem'` uses fixed proxies, lasts 10 minutes plus a random time of up to 60 s, so that
- * nodes do not change routes together (our choice).
+ * nodes do not all change their proxies at the same moment (our choice).
  */
 export const EPOCH_MIN_MS = 600_000;
 export const EPOCH_SPREAD_MS = 60_000;
@@ -32,8 +32,8 @@ export const EPOCH_SPREAD_MS = 60_000;
 export const DIFFUSERS_ONE_IN = 5;
 /**
  * The most peers in each of three maps: those that refused to be a proxy, those that failed as one, and those whose
- * rumors have a fixed next proxy (our choice: more than a node has links to). The bound is needed because with `tell:
- * 'anybody'` strangers can be proxies.
+ * rumors have a fixed next proxy (our choice). That is well above a node's default limit of 256 links. The bound is
+ * needed because with `tell: 'anybody'` strangers can be proxies.
  */
 export const MAX_REMEMBERED = 1_000;
 

@@ -15,7 +15,10 @@ import { decodeState, encodeState } from './snapshot-codec.ts';
 import { andThen, attempt, inSequence } from './maybe-promise.ts';
 import type { MaybePromise } from './maybe-promise.ts';
 
-/** A snapshot is due after this many calls (our choice: they take some tens of ms to replay). */
+/**
+ * A new snapshot of the object is due after this many method calls (our choice). Replaying this many takes a few tens
+ * of ms.
+ */
 export const SNAPSHOT_EVERY = 1_000;
 /**
  * A snapshot of the object leaves out this many of the newest method calls (our choice). A call that arrives late then
@@ -29,8 +32,8 @@ export const SNAPSHOT_LAG = 100;
 const SNAPSHOT_AT_START = 100;
 /**
  * If the agent replays at least this many calls after the snapshot when it starts, it saves the object's resulting
- * state beside the snapshot ({@link SnapshotTip}), so that the next start can skip those calls (our choice: about 2 ms
- * of replay).
+ * state beside the snapshot ({@link SnapshotTip}), so that the next start can skip those calls (our choice). Replaying
+ * this many calls takes about 2 ms.
  */
 export const TIP_AFTER = 25;
 /**
@@ -39,8 +42,8 @@ export const TIP_AFTER = 25;
  */
 export const MAX_TIP_BYTES: number = 16 * 1024;
 /**
- * The most that one call advances the Lamport clock (our choice: more calls than a call log holds). Without this bound,
- * one call with the highest possible timestamp would leave no room for subsequent calls.
+ * The most that one call advances the Lamport clock (our choice). An object's log holds fewer calls than this. Without
+ * this bound, one call with the highest possible timestamp would leave no room for subsequent calls.
  */
 const MAX_CLOCK_STEP: number = 2 ** 24;
 

@@ -4,7 +4,9 @@ import type { Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SUBSCRIBER_KEYS } from './reserved-wires-and-keys.ts';
 
-/** The most subscribers that are remembered (our choice: the default of `limits.maxPals`). */
+/**
+ * The most subscribers that are remembered (our choice). It equals the number of pals that a node may have by default.
+ */
 export const MAX_KNOWN_SUBSCRIBERS = 10_000;
 
 export function hasSubscribed({ saved }: Bowl, peer: PeerId): boolean {
