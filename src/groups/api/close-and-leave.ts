@@ -32,7 +32,7 @@ export interface ClosingHost {
 type Port = Pick<HandlePort, 'our' | 'closes' | 'left' | 'moves'>;
 
 /** Aborts a `leave` that has to follow an upgrade first, since a group that is being left does not upgrade. */
-const UPGRADE_DUE = new Error();
+class UpgradeDue extends Error {}
 
 export class Closing {
   readonly #group: ClosingHost;
@@ -81,7 +81,7 @@ export class Closing {
     }
     const { protocol } = this.#group;
     return this.#leaving.catch(async (error: unknown) => {
-      if (error !== UPGRADE_DUE) throw error;
+      if (!(error instanceof UpgradeDue)) throw error;
       await this.#port.moves(protocol.successor);
       if (this.#group.protocol === protocol) throw closedError(this.#group.name);
       return this.leave(options);
@@ -108,7 +108,7 @@ export class Closing {
     await this.#closing;
     const departures = await group.departures();
     const isHeard = await departures.signGoodbye(isEverywhere, isUrgent, successor, () => {
-      if (!this.isClosing) throw UPGRADE_DUE;
+      if (!this.isClosing) throw new UpgradeDue();
     });
     // Open documents save their changes first, or one could be written after the group's data are deleted.
     await group.finish();
