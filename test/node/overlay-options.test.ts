@@ -20,12 +20,17 @@ test.each([2, 7])(
 
 test('with a shorter `shuffleIntervalMs`, idle members send more', async () => {
   const trafficWith = async (overlay: OverlayOptions): Promise<number> => {
-    const topic = await topicOf(3, overlay);
-    const before = topic.network.traffic;
-    await topic.pass(30);
-    return topic.network.traffic - before;
+    // Nodes jitter their timers at random, so one topic's count varies by a few frames.
+    let frames = 0;
+    for (let i = 0; i < 4; i += 1) {
+      const topic = await topicOf(3, overlay);
+      const before = topic.network.traffic;
+      await topic.pass(30);
+      frames += topic.network.traffic - before;
+    }
+    return frames;
   };
-  expect(await trafficWith({ shuffleIntervalMs: 1_000 })).toBeGreaterThan((await trafficWith({})) + 15);
+  expect(await trafficWith({ shuffleIntervalMs: 1_000 })).toBeGreaterThan((await trafficWith({})) + 50);
 });
 
 test.each([{ activeViewSize: 1 }, { activeViewSize: 2.5 }, { shuffleIntervalMs: 8 }, { meshSize: 8 }])(
