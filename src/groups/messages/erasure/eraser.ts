@@ -202,7 +202,10 @@ export class Eraser {
     }
   }
 
-  /** Erases the remains of a pruned message, which may still be in its block, the database's files or at keepers. */
+  /**
+   * Erases the remains of a message that was taken back after retention had pruned it. They may still be in its block,
+   * the database's files or at keepers.
+   */
   #erasePruned(takeBack: Entry): void {
     const { log, members } = this.#port;
     const [author, digits] = takeBack.changes!.id.split('/');
