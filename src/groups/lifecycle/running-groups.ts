@@ -78,8 +78,8 @@ export class RunningGroups {
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
   /**
-   * The groups that run temporarily without a local name (see {@link visit}), by topic. Opening such a group waits for
-   * its promise.
+   * The groups that this node runs briefly before it has saved them, to inspect a group that another device of the user
+   * has, by topic. Each promise settles when that run has ended, and opening the same group waits for it.
    */
   readonly #visits = new Map<string, Promise<unknown>>();
   /**
