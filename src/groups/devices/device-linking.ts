@@ -5,7 +5,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import { PROTOCOL_V2 } from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { RunningAgent } from '../invites/agent-handle-interface.ts';
+import type { RunningAgent } from '../invites/running-agent-interface.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { memberHash } from '../../pals/invite-table.ts';
 import { parseInvite } from '../../pals/invite-link.ts';

@@ -12,7 +12,7 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
-import type { RunningAgent } from '../invites/agent-handle-interface.ts';
+import type { RunningAgent } from '../invites/running-agent-interface.ts';
 import type { GroupManagerPort } from '../group-manager.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';

@@ -19,7 +19,7 @@ import type {
   SavedPendingLeave,
   SavedGroup,
 } from './group-registry-agent.ts';
-import type { RunningAgent } from './agent-handle-interface.ts';
+import type { RunningAgent } from './running-agent-interface.ts';
 
 export interface DirectoryHost {
   readonly invites: Invites;

@@ -17,7 +17,7 @@ import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { PendingLeaves } from './pending-leaves.ts';
 import type { Person } from '../group-types.ts';
-import type { RunningAgent } from '../invites/agent-handle-interface.ts';
+import type { RunningAgent } from '../invites/running-agent-interface.ts';
 import type { LinkOptions } from '../api/group-handle-ports.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
