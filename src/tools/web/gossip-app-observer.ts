@@ -66,7 +66,7 @@ export class GossipAppObserver {
     this.#subscription.unsubscribe();
   }
 
-  /** Shows the archived messages from earlier runs, and archives new ones from now on. */
+  /** Shows the messages saved in earlier runs, and saves new ones from now on. */
   useArchive(archive: SavedGossipMessages): void {
     this.#archive = archive;
     const since = [...this.#model.messages.values()].filter(({ group }) => group === undefined);

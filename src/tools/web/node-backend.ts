@@ -108,7 +108,7 @@ export class NodeBackend implements PageSource {
     return this.model.read(listener);
   }
 
-  /** Shows the gossip messages archived in earlier runs, and archives new ones. */
+  /** Shows the gossip messages saved in earlier runs, and saves new ones. */
   useArchive(archive: SavedGossipMessages): void {
     this.#app.useArchive(archive);
   }

@@ -7,12 +7,12 @@ import type { MessageView } from './page-protocol.ts';
 
 const NAME = 'diary';
 /**
- * The capacity of the archive's ring buffer. It is below the page's limit of 200 messages for a conversation, which
- * leaves room for new messages.
+ * The capacity of the ring buffer of saved messages. It is below the page's limit of 200 messages for a conversation,
+ * which leaves room for new messages.
  */
 const MAX_MESSAGES = 150;
 
-/** The fields of a message that the archive stores. Delivery states are recomputed. */
+/** The fields of a message that are saved. Delivery states are recomputed. */
 export type ArchivedMessage = Omit<MessageView, 'fates' | 'group'>;
 
 interface Numbered {

@@ -44,7 +44,7 @@ export interface OutgoingBarrier {
 }
 
 /**
- * This node's open watches, pokes and flush barriers with one peer, in both directions. The session exists while there
+ * This node's open watches, pokes and flush barriers with one peer, in both directions. This object exists while there
  * is a link or an open request.
  */
 export class PeerOpenRequests {
@@ -93,7 +93,7 @@ export class PeerOpenRequests {
   #last: number;
 
   /**
-   * Creates a session without open requests.
+   * Starts without open requests.
    * @param last requests are numbered from `last + 1`. Tests use it to start near the wrap-around at 2^32
    */
   constructor(last = 0) {
