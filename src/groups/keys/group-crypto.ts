@@ -3,7 +3,8 @@
  * (docs/protocol/groups.md, "Signed values" and "Envelopes"; docs/protocol/keys.md).
  *
  *     signed    author 32 · signature 64 · body. The signature names the group, so it counts in no other one.
- *     envelope  key id 8 · nonce 12 · ChaCha20-Poly1305 of the content. Its use is the associated data.
+ *     envelope  key id 8 · nonce 12 · ChaCha20-Poly1305 of the content. The associated data is a label that
+ *               names the envelope's purpose.
  *
  * Bodies are payloads (marks/payload-cbor-codec.ts).
  */

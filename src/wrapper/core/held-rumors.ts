@@ -33,7 +33,7 @@ export interface HeldRumor<Body> {
   leaving: boolean;
   /**
    * The result of the random choice between passing the rumor on and publishing it. If true, the rumor goes to a proxy
-   * after its delay, provided that there is one.
+   * after a short random delay, provided that a proxy is connected then.
    */
   isToPass: boolean;
 }

@@ -71,8 +71,8 @@ export type ChainJob =
       /** The summary of the chain after this upload. */
       readonly summary: unknown;
       /**
-       * True if `summary` may be uploaded as the chain's summary. False after a faulty read, when this device may lack
-       * items that the chain has.
+       * True if the replica's `summary` may be uploaded as a description of what the keeper's chain holds. False if the
+       * keeper's items were missing or invalid when this device read them, since it may then lack some.
        */
       readonly isSure: boolean;
       /** True if the delta is a snapshot of the replica, which supersedes all earlier items. */
