@@ -24,7 +24,7 @@ import { GossipAppObserver } from './gossip-app-observer.ts';
 import type { ShownApp } from './gossip-app-observer.ts';
 import { GroupListObserver } from './group-list-observer.ts';
 import { observeNode } from './link-and-pal-event-feed.ts';
-import { leftOutText } from './group-texts.ts';
+import { leftOutText } from './group-event-wording.ts';
 import type {
   PageCommand,
   Invitation,

@@ -1,7 +1,7 @@
 /** What the page and the chat say about events of a group. */
 import { expect, test } from '@jest/globals';
 import type { GroupEvent, PeerId, Person } from '../../../src/index.ts';
-import { eventText } from '../../../src/tools/web/group-texts.ts';
+import { eventText } from '../../../src/tools/web/group-event-wording.ts';
 
 const [ann, bob] = ['a', 'b'] as [PeerId, PeerId];
 const people = [

@@ -10,7 +10,7 @@ import { enter } from '../../../node/control/chat-command-group-api.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import type { ChatGroup, ChatInvite, ChatUpdate, ChatPeople } from '../../../node/control/chat-command-group-api.ts';
 import { createNode } from '../../../node/create-node.ts';
-import { allFriendsText, eventText } from '../../web/group-texts.ts';
+import { allFriendsText, eventText } from '../../web/group-event-wording.ts';
 import { HOME } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';

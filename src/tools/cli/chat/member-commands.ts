@@ -1,7 +1,7 @@
 /** The chat's commands about members: `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`. */
 import type { Person } from '../../../groups/group-types.ts';
 import type { ChatGroup } from '../../../node/control/chat-command-group-api.ts';
-import { unheardText } from '../../web/group-texts.ts';
+import { unheardText } from '../../web/group-event-wording.ts';
 import { findPerson } from './find-person.ts';
 
 const NO_SUCCESSOR = 'Nobody would own the group. Who should own it after you? To choose, type /leave with a name. ';

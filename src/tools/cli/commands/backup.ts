@@ -11,7 +11,7 @@ import type { ControlRequest } from '../../../node/control/protocol.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { expectPersonName } from '../../../node/options.ts';
-import { leftOutText, stillThereText } from '../../web/group-texts.ts';
+import { leftOutText, stillThereText } from '../../web/group-event-wording.ts';
 import { homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { formatTime } from '../chat/format-time.ts';

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Device, StillThere } from '../../../../groups/devices/me-types.ts';
-import { stillThereText } from '../../group-texts.ts';
+import { stillThereText } from '../../group-event-wording.ts';
 import type { Invitation } from '../../page-protocol.ts';
 import { QrCode } from './qr-code.tsx';
 import { ask, attempt as tryTo, me } from '../state.ts';

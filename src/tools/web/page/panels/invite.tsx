@@ -3,7 +3,7 @@ import { computed, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { allFriendsText } from '../../group-texts.ts';
+import { allFriendsText } from '../../group-event-wording.ts';
 import type { Invitation } from '../../page-protocol.ts';
 import { DEFAULT_CHAT } from '../../default-gossip-app.ts';
 import { Dialog } from './dialog.tsx';

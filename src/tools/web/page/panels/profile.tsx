@@ -4,7 +4,7 @@ import type { Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { StillThere } from '../../../../groups/devices/me-types.ts';
-import { stillThereText } from '../../group-texts.ts';
+import { stillThereText } from '../../group-event-wording.ts';
 import type { BackupDownload } from '../../page-protocol.ts';
 import { Devices } from './devices.tsx';
 import { Dialog } from './dialog.tsx';

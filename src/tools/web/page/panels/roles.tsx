@@ -6,8 +6,8 @@ import type { VNode } from 'preact';
 import type { Role } from '../../../../groups/group-types.ts';
 import type { RoleChange } from '../../../../node/control/role-changes.ts';
 import type { GroupView } from '../../page-protocol.ts';
-import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-texts.ts';
-import { TAKE_OVER, unheardReaderText, UPGRADE } from '../../role-texts.ts';
+import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-wording.ts';
+import { TAKE_OVER, unheardReaderText, UPGRADE } from '../../role-wording.ts';
 import { ask, groups, nameOf, conversation } from '../state.ts';
 
 /** The open conversation, if it has roles. */
