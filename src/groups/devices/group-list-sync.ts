@@ -286,8 +286,9 @@ export class GroupListSync {
   }
 
   /**
-   * After the user has accepted a new invite to a group, admits those of the user's other devices that were removed
-   * from that group. The periodic reconciliation never readmits a removed device.
+   * After the user has accepted a new invite to a group, admits those of the user's other devices that went out of
+   * that group with the user. A device that the user removed stays out: it may be lost, and this device's list may be
+   * from before the loss, as after a restore. The periodic reconciliation never readmits a removed device.
    */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
@@ -297,8 +298,10 @@ export class GroupListSync {
     // Clear the record that this device left the group. If that fails, the user's other devices go on hiding the group
     // until the next reconciliation tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
-    const { members } = group.shell!.members;
-    const out = this.#devices.inside.filter((one) => members.get(one)?.isIn === false && !this.#hasLeft(id, one));
+    const { members } = group.shell!;
+    const out = this.#devices.inside.filter(
+      (one) => members.members.get(one)?.isIn === false && !this.#hasLeft(id, one) && !members.isSingledOut(one),
+    );
     await this.admitTo(group, out);
   }
 

@@ -85,6 +85,10 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
     return this.roster.isRemoved(device);
   }
 
+  isSingledOut(device: PeerId): boolean {
+    return this.roster.isSingledOut(device);
+  }
+
   get expulsions(): readonly Expulsion[] {
     return this.roster.expulsions;
   }

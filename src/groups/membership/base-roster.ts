@@ -9,6 +9,7 @@ import type { KeyRules } from '../keys/key-access.ts';
 import type { Expulsion, Member } from './membership-log.ts';
 import { lastOf, personAt } from './membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from './membership-state.ts';
+import { isSingledOut } from './singled-out-devices.ts';
 import { byAge } from './statement-types.ts';
 import type {
   Add,
@@ -119,6 +120,11 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
     if (this.isIn(device) || grants.some(({ ends }) => ends.some(isLastWord))) return false;
     return grants.some(({ ends }) => !ends.some(({ by }) => by === device));
+  }
+
+  /** Whether another device of the same person has removed the device and stayed in the group, as after a loss. */
+  isSingledOut(device: PeerId): boolean {
+    return this.state.grants.some((grant) => grant.device === device && isSingledOut(this.state, grant));
   }
 
   get expulsions(): readonly Expulsion[] {

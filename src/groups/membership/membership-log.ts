@@ -143,6 +143,11 @@ export interface MembershipLog {
   hasProfile(device: PeerId): boolean;
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean;
+  /**
+   * Whether another device of the same person has removed the device and stayed in the group, as after a loss. In group
+   * protocol v1, it is also true if that other device left at the same time.
+   */
+  isSingledOut(device: PeerId): boolean;
   /** The removals of devices by other people, also of devices that are back. `undefined` in group protocol v1. */
   readonly expulsions?: readonly Expulsion[];
   /** Whether the device is only the spare key of a backup. */

@@ -167,6 +167,13 @@ export class V1Roster {
     return !this.isIn(device) && this.#all<V1Removal>('remove').some(isEnd);
   }
 
+  /** Whether another device of the same person has removed the device. */
+  isSingledOut(device: PeerId): boolean {
+    const isSibling = (by: PeerId): boolean =>
+      by !== device && this.members.get(by)?.person === this.members.get(device)?.person;
+    return this.#all<V1Removal>('remove').some(({ by, statement }) => statement.device === device && isSibling(by));
+  }
+
   /**
    * The person's name. The profile has it reduced to the characters that release 8aa7245 accepts. The full name, from
    * the newest `name` statement, is returned if it matches that reduced one, and otherwise the reduced one.

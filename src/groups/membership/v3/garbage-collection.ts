@@ -3,6 +3,7 @@
  * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Sans-I/O.
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
+import { isSingledOut } from '../singled-out-devices.ts';
 import type { SignedStatement } from '../statement-types.ts';
 import type { V3State } from './members-from-statements.ts';
 import { groupBy } from './grant-tree.ts';
@@ -45,7 +46,13 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
     .filter((add) => below(add).every((one) => !state.isOpen(one)));
-  const authors = gone.filter((add) => below(add).some((one) => state.admits(one, 1)));
+  // The removal of a lost device is retained like an author's grant. It is all that keeps the device out if its person
+  // returns with an outdated list of devices.
+  const isLost = ({ id }: GrantNode): boolean =>
+    state.grants.some((one) => one.add === id && !one.isKey && isSingledOut(state, one));
+  const isWorthKeeping = (one: GrantNode): boolean =>
+    state.admits(one, 1) || (state.tree.claimedBy(one.claimant).length > 1 && isLost(one));
+  const authors = gone.filter((add) => below(add).some(isWorthKeeping));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
   // A restriction, which makes a person a reader, lists that person's `add` statements that stay valid. Garbage
