@@ -137,7 +137,8 @@ export interface GroupEvent {
    * - `proposal`: a `person` is proposed as the owner. See {@link Group.proposals}.
    * - `removed`: somebody removed this device.
    * - `unheard`: this device is removing a `person`, or making one a reader, while members are offline who may have
-   *   seen messages or invites of that person that this device has not.
+   *   seen messages or invites of that person that this device has not. Without a `person`, this device has changed the
+   *   owner while members are offline who may have seen changes of roles that it has not.
    * - `revoked`: messages or the admission of a `person` stopped counting because of a removal, whose author had not
    *   seen them. Making the person a reader has the same effect.
    * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed devices
@@ -347,11 +348,19 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * does.
    */
   setInviters(inviters: Inviters, options?: { readonly now?: boolean }): Promise<void>;
-  /** As the owner, makes this person the owner, for good. You become an admin. Throws as {@link setRole} does. */
+  /**
+   * As the owner, makes this person the owner, for good. You become an admin. Changes of roles by your other devices
+   * that this one has not seen are lost. Throws as {@link setRole} does.
+   * @param options.now With `false`, the call refuses while members are offline who may have seen such a change. By
+   *   default it goes ahead, with the event `unheard`
+   */
   handOver(id: PeerId, options?: { readonly now?: boolean }): Promise<void>;
   /**
    * Proposes you as the owner, for a group whose owner is lost. Your own devices accept the proposal at once, and every
-   * other user can accept it by calling {@link follow}. Throws as {@link setRole} does.
+   * other user can accept it by calling {@link follow}. Those who do lose the owner's changes of roles and of
+   * `inviters` that this device has not seen. Throws as {@link setRole} does.
+   * @param options.now With `false`, the call refuses while members other than the owner are offline who may have seen
+   *   such a change. By default it goes ahead, with the event `unheard`
    */
   takeOver(options?: { readonly now?: boolean }): Promise<void>;
   /** The people who are proposed as the owner. Ask your user about each. {@link people$} emits when they change. */

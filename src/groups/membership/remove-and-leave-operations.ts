@@ -171,17 +171,29 @@ export class RemoveAndLeaveOperations {
   /**
    * Catches up with the members and with the user's other devices, before a change of roles. A charter or a succession
    * lists all admins and the invite policy, so it would undo a change by those devices that this one has not seen.
-   * @throws HearsayError `HEARSAY_UNREACHABLE` unless `isUrgent`, if offline members may have seen such a change
+   * @param isTakeover whether the owner's devices count, too. The owner is never reported as offline, being presumed lost
+   * @returns the names of the offline members who may have seen such a change
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if there are any, unless `isUrgent`
    */
-  async catchUpOnRoles(isUrgent: boolean): Promise<void> {
+  async catchUpOnRoles(isUrgent: boolean, isTakeover: boolean = false): Promise<readonly string[]> {
     const [group, { our }] = [this.#group, this.#port];
     const siblings = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our]));
-    const hasSiblings = siblings().length > 0;
+    const owners = (): readonly PeerId[] =>
+      group.people.flatMap(({ role, devices }) => (isTakeover && role === 'owner' ? devices : []));
+    const signers = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our, ...owners()]));
     const linked$ = group.online$.pipe(filter(() => this.#areOnline([our, ...siblings()])));
-    if (hasSiblings) await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
-    const unheard = await this.unheard(siblings, isUrgent || !hasSiblings);
-    if (unheard.length === 0 || isUrgent || siblings().length === 0) return;
-    throw unheardError(group.name, unheard, 'Changes of roles by your other devices', 'could be undone');
+    if (siblings().length > 0) await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
+    const unheard = await this.unheard(signers, isUrgent || signers().length === 0);
+    if (signers().length === 0) return [];
+    if (unheard.length === 0 || isUrgent) return unheard;
+    const unseen = `Changes of roles by ${isTakeover ? 'the owner' : 'your other devices'}`;
+    throw unheardError(group.name, unheard, unseen, 'could be undone');
+  }
+
+  /** Raises `unheard` for a change of owner, if {@link catchUpOnRoles} has returned any names. */
+  warnUnheardRoles(people: readonly string[]): void {
+    const reason = `the change of owner undoes changes of roles that only these members have seen: ${people.join(', ')}`;
+    if (people.length > 0) this.#group.warn({ name: 'unheard', reason });
   }
 
   /**
@@ -252,7 +264,7 @@ export class RemoveAndLeaveOperations {
     // Check the rights before the leave is recorded in `node.me`, or a refused call would hide the group on the user's
     // other devices.
     if (isIn() || successor) await group.command(expectAllowed);
-    if (successor) await this.catchUpOnRoles(isUrgent);
+    const unheardOnRoles = successor ? await this.catchUpOnRoles(isUrgent) : [];
     // Even the goodbye of a single device undoes admissions that it has not seen: by its links, and from its backups.
     const mayBeBehind = removesOthers() || (isIn() && (this.#openingMs > 0 || this.#hasLinkKeys));
     const behind = mayBeBehind ? await this.unheard(() => this.#peersAmong(devicesNow()), !removesOthers()) : [];
@@ -262,6 +274,7 @@ export class RemoveAndLeaveOperations {
     // Catching up may have changed the devices and the roles.
     if (successor || removesOthers()) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
+    this.warnUnheardRoles(unheardOnRoles);
     await this.#port.leaves(group.name, devicesNow());
     await group.command((core) => {
       if (successor) new RoleChangeSigner(core.roles!).setRole(successor, 'owner');

@@ -11,7 +11,8 @@ import { RoleChangeSigner } from './role-change-signer.ts';
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
   departures(): Promise<{
     unheard(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]>;
-    catchUpOnRoles(isUrgent: boolean): Promise<void>;
+    catchUpOnRoles(isUrgent: boolean, isTakeover?: boolean): Promise<readonly string[]>;
+    warnUnheardRoles(people: readonly string[]): void;
   }>;
   command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
   warn(event: GroupEvent): void;
@@ -46,18 +47,29 @@ export class RoleCalls {
 
   async handOver(...[given, options]: Parameters<Group['handOver']>): Promise<void> {
     const id = peerId(given);
-    await this.#prepare(options);
-    await this.#command((roles) => roles.setRole(id, 'owner'));
+    await this.#changeOwner(options, false, (roles) => roles.setRole(id, 'owner'));
   }
 
   async takeOver(...[options]: Parameters<Group['takeOver']>): Promise<void> {
-    await this.#prepare(options);
-    await this.#command((roles) => roles.takeOver());
+    await this.#changeOwner(options, true, (roles) => roles.takeOver());
   }
 
   async follow(given: PeerId): Promise<void> {
     const id = peerId(given);
     await this.#command((roles) => roles.follow(id));
+  }
+
+  /** Catches up, signs a succession, and warns if offline members may have seen changes that it undoes. */
+  async #changeOwner(
+    options: { readonly now?: boolean } | undefined,
+    isTakeover: boolean,
+    sign: (roles: RoleChangeSigner) => void,
+  ): Promise<void> {
+    const { now } = flagsOf(options, { now: true });
+    const departures = await this.#group.departures();
+    const unheard = await departures.catchUpOnRoles(now, isTakeover);
+    await this.#command(sign);
+    departures.warnUnheardRoles(unheard);
   }
 
   async #prepare(options: { readonly now?: boolean } | undefined): Promise<void> {

@@ -17,8 +17,11 @@ export type RoleChange =
       readonly now: boolean;
     }
   | { readonly type: 'inviters'; readonly inviters: Inviters }
-  | { readonly type: 'hand-over' | 'follow'; readonly person: string }
-  | { readonly type: 'take-over' | 'upgrade' };
+  /** Changes the owner. That fails while members are offline who may know of other roles, unless `now` forces it. */
+  | { readonly type: 'hand-over'; readonly person: string; readonly now: boolean }
+  | { readonly type: 'take-over'; readonly now: boolean }
+  | { readonly type: 'follow'; readonly person: string }
+  | { readonly type: 'upgrade' };
 
 export type ShownRoles = Pick<Group, 'inviters' | 'proposals'>;
 
@@ -68,11 +71,11 @@ async function perform(group: Group, change: RoleChange): Promise<void> {
     case 'inviters':
       return group.setInviters(change.inviters);
     case 'hand-over':
-      return group.handOver(peerId(change.person));
+      return group.handOver(peerId(change.person), { now: change.now });
     case 'follow':
       return group.follow(peerId(change.person));
     case 'take-over':
-      return group.takeOver();
+      return group.takeOver({ now: change.now });
     case 'upgrade':
       return group.upgrade();
   }

@@ -7,6 +7,8 @@ const person = z.string().regex(/^[0-9a-f]{64}$/);
 export const roleChange: z.ZodType<RoleChange, unknown> = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('role'), person, role: z.enum(['admin', 'member', 'reader']), now: z.boolean() }),
   z.strictObject({ type: z.literal('inviters'), inviters: z.enum(['members', 'admins']) }),
-  z.strictObject({ type: z.enum(['hand-over', 'follow']), person }),
-  z.strictObject({ type: z.enum(['take-over', 'upgrade']) }),
+  z.strictObject({ type: z.literal('hand-over'), person, now: z.boolean() }),
+  z.strictObject({ type: z.literal('take-over'), now: z.boolean() }),
+  z.strictObject({ type: z.literal('follow'), person }),
+  z.strictObject({ type: z.literal('upgrade') }),
 ]);

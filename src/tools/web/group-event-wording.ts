@@ -16,7 +16,7 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
     case 'removed':
       return 'Somebody removed you. You keep what is here, and get nothing new.';
     case 'unheard':
-      return `Some members are away, so what only they have seen of ${who} is gone.`;
+      return `Some members are away, so what only they have seen of ${person === undefined ? 'who may do what' : who} is gone.`;
     case 'proposal':
       return `You are asked whether ${who} should be the owner.`;
     case 'revoked':

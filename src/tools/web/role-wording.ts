@@ -52,6 +52,15 @@ export function unheardReaderText(name: string, unheard: readonly string[]): str
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If ${name} can only read from now on, messages of ${name} that only they have seen are lost.`;
 }
 
+/**
+ * The warning before the owner changes while members are offline: changes of roles that only they have seen would be
+ * lost.
+ * @param unheard the names of the members who are offline
+ */
+export function unheardOwnerText(unheard: readonly string[]): string {
+  return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If the owner changes now, changes that only they have seen are lost: who is an admin, who can only read, and who can invite.`;
+}
+
 /** The warning before a group is upgraded to protocol v3, which has roles. */
 export const UPGRADE =
   'Upgrading keeps all people and messages, and cannot be undone. The person who started the group becomes its owner, and can name admins. Friends who have not updated hearsay get nothing new here until they do. If one of them removes a person or a device before updating, everything that this person or device wrote since the upgrade is deleted for all.';

@@ -245,6 +245,54 @@ test('each user decides whether to follow a member who takes over, for all devic
   expect(cat.texts).toEqual(['still one group']);
 });
 
+describe('a takeover by a member who has missed changes of the lost owner', () => {
+  async function withLostOwner() {
+    const world = new Timed();
+    const [ann, bob, cat, dan] = await rankedGroup(world, 'Ann', 'Bob', 'Cat', 'Dan');
+    for (const one of [cat, dan]) await bob.befriend(one);
+    await bob.stop();
+    await done(world, ann.trip.setRole(cat.id, 'admin'));
+    await done(world, ann.trip.setRole(dan.id, 'reader'));
+    await done(world, ann.trip.setInviters('admins'));
+    await stopAll(ann, cat, dan);
+    await startAll(world, bob);
+    return { world, bob, cat, dan };
+  }
+
+  test('is refused with now: false until only the owner is offline, and then keeps the changes', async () => {
+    const { world, bob, cat, dan } = await withLostOwner();
+    const refused = world.until(bob.trip.takeOver({ now: false }));
+    const value = bob.trip.people.map(({ name }) => name).filter((name) => name === 'Cat' || name === 'Dan');
+    await expect(refused).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE', value });
+    expect(rolesAt(bob)).toContain('Ann: owner');
+    await startAll(world, cat, dan);
+    await done(world, bob.trip.takeOver({ now: false }));
+    await done(world, cat.trip.follow(bob.id));
+    expect([rolesAt(cat), cat.trip.inviters]).toEqual(['Ann: member, Bob: owner, Cat: admin, Dan: reader', 'admins']);
+    expect(bob.events).toEqual([]);
+  });
+
+  test('goes ahead by default with the event unheard, and followers lose the changes', async () => {
+    const { world, bob, cat } = await withLostOwner();
+    await done(world, bob.trip.takeOver());
+    expect(bob.events).toEqual([{ name: 'unheard', reason: expect.stringMatching(/: (Cat, Dan|Dan, Cat)$/) }]);
+    await startAll(world, cat);
+    await done(world, cat.trip.follow(bob.id));
+    expect([rolesAt(cat), cat.trip.inviters]).toEqual(['Ann: member, Bob: owner, Cat: member, Dan: member', 'members']);
+  });
+});
+
+test('a handover raises unheard while another device of the owner and a member are offline', async () => {
+  const world = new Timed();
+  const [laptop, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
+  const phone = await laptop.link();
+  await world.settle();
+  await stopAll(laptop, bob);
+  await world.settle();
+  await done(world, phone.trip.handOver(cat.id));
+  expect(phone.events).toEqual([{ name: 'unheard', reason: expect.stringContaining('Bob') }]);
+});
+
 test('a reader who takes over can write', async () => {
   const world = new Timed();
   const [ann, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');

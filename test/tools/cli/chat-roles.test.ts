@@ -85,6 +85,25 @@ test('a member offers to carry on, and another one is asked, also at a later sta
   expect(await atCat(follow)).toContain('Bob owns the group.');
 });
 
+test.each([
+  ['takeover', 'Bob'],
+  ['owner Bob', 'Ann'],
+])('/%s asks once more while a member is away who may know of other roles', async (line, typist) => {
+  const world = new Timed();
+  const [laptop, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');
+  const phone = await laptop.link();
+  await world.settle();
+  await stopAll(laptop, cat);
+  await world.settle();
+  const device = typist === 'Ann' ? phone : bob;
+  const type = await chatAt(world, device);
+  await type(line);
+  expect(await type(line)).toMatch(/^Cat is away\. /);
+  expect(rolesAt(device)).toContain('Ann: owner');
+  await type(line);
+  expect(rolesAt(device)).toContain('Bob: owner');
+});
+
 test('in a group without roles, each command says so at once', async () => {
   const world = new Timed(2);
   const [ann] = await world.group('Ann', 'Bob');

@@ -15,6 +15,7 @@ test.each<[GroupEvent['name'], PeerId | undefined, RegExp]>([
   ['lost-device', undefined, /^A device that you have lost/],
   ['not-linked', undefined, /^Another device of yours/],
   ['not-upgraded', bob, /^A device of Bob has missed/],
+  ['unheard', undefined, /seen of who may do what is gone/],
   ['revoked', bob, /messages or a device of Bob/],
   ['removal-undone', bob, /^The member who removed Bob/],
 ])('the event %s about %s is told in words', (name, person, text) => {

@@ -2,7 +2,7 @@
 import type { Person } from '../../../groups/group-types.ts';
 import type { ChatGroup, ChatPeople } from '../../../node/control/chat-command-group-api.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../web/role-wording.ts';
-import { TAKE_OVER, unheardReaderText, UPGRADE, UPGRADED } from '../../web/role-wording.ts';
+import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE, UPGRADED } from '../../web/role-wording.ts';
 import { ID_DIGITS, findPerson } from './find-person.ts';
 
 export const ROLE_COMMANDS =
@@ -62,29 +62,39 @@ export class RoleCommands {
     this.#asked = undefined;
     if (command === 'who') return this.#list();
     if (command === 'inviters') return this.#setInviters(about.trim());
-    if (command === 'takeover') return this.#takeOver(asked === command);
+    if (command === 'takeover') return this.#changeOwner(asked, TAKE_OVER);
     if (command === 'upgrade') return this.#upgrade(asked === command);
     const isRole = command === 'admin' || command === 'member' || command === 'reader';
     if (!isRole && command !== 'owner' && command !== 'follow') return undefined;
     const found = findPerson(people, about.trim(), command === 'follow');
     if (typeof found === 'string') return found;
     const { id: person, name, role } = found;
+    if (command === 'owner') return this.#changeOwner(asked, handOverText(name), person);
     const isSure = asked === command + person;
     if (isRole) {
       const away = await this.#group.change({ type: 'role', person, role: command, now: isSure });
       if (away.length > 0) return this.#ask(command + person, unheardReaderText(name, away));
       return role === command ? `${roleText(found)} already.` : '';
     }
-    if (!isSure && this.hasRoles)
-      return this.#ask(command + person, (command === 'owner' ? handOverText : followText)(name));
-    await this.#group.change({ type: command === 'owner' ? 'hand-over' : 'follow', person });
+    if (!isSure && this.hasRoles) return this.#ask(command + person, followText(name));
+    await this.#group.change({ type: 'follow', person });
     return '';
   }
 
-  async #takeOver(isSure: boolean): Promise<string> {
-    if (!isSure && this.hasRoles) return this.#ask('takeover', TAKE_OVER);
-    await this.#group.change({ type: 'take-over' });
-    return 'The others are asked whether they agree.';
+  /**
+   * Hands the group over to `person`, or takes it over if there is none. It asks first, and once more if members are
+   * offline who may know of other roles.
+   * @param asked the command that awaited confirmation
+   */
+  async #changeOwner(asked: string | undefined, warning: string, person?: string): Promise<string> {
+    const about = person === undefined ? 'takeover' : `owner${person}`;
+    const now = asked === `${about} now`;
+    if (asked !== about && !now && this.hasRoles) return this.#ask(about, warning);
+    const away = await this.#group.change(
+      person === undefined ? { type: 'take-over', now } : { type: 'hand-over', person, now },
+    );
+    if (away.length > 0) return this.#ask(`${about} now`, unheardOwnerText(away));
+    return person === undefined ? 'The others are asked whether they agree.' : '';
   }
 
   async #upgrade(isSure: boolean): Promise<string> {

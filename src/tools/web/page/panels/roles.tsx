@@ -7,7 +7,7 @@ import type { Role } from '../../../../groups/group-types.ts';
 import type { RoleChange } from '../../../../node/control/role-changes.ts';
 import type { GroupView } from '../../page-protocol.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-wording.ts';
-import { TAKE_OVER, unheardReaderText, UPGRADE } from '../../role-wording.ts';
+import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE } from '../../role-wording.ts';
 import { ask, groups, nameOf, conversation } from '../state.ts';
 
 /** The open conversation, if it has roles. */
@@ -46,7 +46,7 @@ export function RoleOf({
       {isOwner && mayChange && (
         <Change
           label={`Hand the group over to ${name}`}
-          change={{ type: 'hand-over', person }}
+          change={{ type: 'hand-over', person, now: false }}
           warning={handOverText(name)}
         />
       )}
@@ -82,7 +82,7 @@ export function Roles(): VNode | null {
         <Change
           key="take-over"
           label="Offer to carry on as the owner"
-          change={{ type: 'take-over' }}
+          change={{ type: 'take-over', now: false }}
           warning={TAKE_OVER}
         />
       )}
@@ -125,38 +125,44 @@ interface ChangeProps {
 
 /**
  * A button for one change of a group's roles. It asks for confirmation if `warning` is given. It also asks before
- * making somebody a reader while members are offline, since messages of that person that only the offline members have
- * would be lost.
+ * making somebody a reader or changing the owner while members are offline, since messages or changes of roles that
+ * only the offline members have would be lost.
  */
 function Change({ label, change, warning }: ChangeProps): VNode {
-  const [question, setQuestion] = useState('');
+  const [isConfirming, beConfirming] = useState(false);
+  const [away, setAway] = useState<readonly string[]>([]);
   const [failure, setFailure] = useState('');
   const [isBusy, beBusy] = useState(false);
   const perform = async (): Promise<void> => {
     beBusy(true);
     setFailure('');
     try {
-      const sure = change.type === 'role' ? { ...change, now: question !== '' } : change;
-      const away = (await ask({ do: 'roles', group: conversation.value, change: sure })) as readonly string[];
-      setQuestion(away.length > 0 && change.type === 'role' ? unheardReaderText(nameOf(change.person), away) : '');
+      const sure = 'now' in change ? { ...change, now: away.length > 0 } : change;
+      setAway((await ask({ do: 'roles', group: conversation.value, change: sure })) as readonly string[]);
+      beConfirming(false);
     } catch (error) {
       setFailure((error as Error).message);
     }
     beBusy(false);
   };
-  const isAsked = question !== '';
+  const cancel = (): void => {
+    beConfirming(false);
+    setAway([]);
+  };
+  const isAsked = isConfirming || away.length > 0;
+  const awayText = change.type === 'role' ? unheardReaderText(nameOf(change.person), away) : unheardOwnerText(away);
   return (
     <p>
-      {isAsked && <span role="alert">{question} </span>}
+      {isAsked && <span role="alert">{isConfirming ? warning : awayText} </span>}
       <button
         class="text"
         disabled={isBusy}
-        onClick={() => (warning === undefined || isAsked ? void perform() : setQuestion(warning))}
+        onClick={() => (warning === undefined || isAsked ? void perform() : beConfirming(true))}
       >
         {isAsked ? 'Yes, do it' : label}
       </button>{' '}
       {isAsked && (
-        <button class="text" onClick={() => setQuestion('')}>
+        <button class="text" onClick={cancel}>
           No
         </button>
       )}
