@@ -535,6 +535,34 @@ const inBrowser = (): void => {
     await sees(bob, '.timeline:not(:has(.places))');
   });
 
+  test('a takeover asks once more while a member other than the owner is away', async () => {
+    const anns = await follow(spawnFixture('tools/web/fixtures/trip', [join(dir, 'takeover')]));
+    const ann = await open(anns.url);
+    const joins = async (name: string): Promise<Tab> => {
+      const tab = await browser.open(await invitation(ann), `${name} of the takeover`);
+      await types(tab, '#answer', name);
+      await sees(ann, 'li', `${name} is a member`);
+      await sees(tab, 'li', 'Ann owns the group');
+      return tab;
+    };
+    await openInvites(ann);
+    await choose(ann, '#place', 'trip');
+    await (await joins('Cat')).close();
+    await clicks(ann, 'Invite a friend');
+    await clicks(ann, 'Make the link');
+    const bob = await joins('Bob');
+    tabs.push(bob);
+    await clicks(bob, 'You: Bob');
+    await sees(bob, 'dialog[open]', 'Cat is a member');
+    await anns.kill('SIGTERM');
+    await sees(bob, '.status', 'away');
+    await clicks(bob, 'Offer to carry on as the owner');
+    await clicks(bob, 'Yes, do it');
+    await sees(bob, '[role=alert]', 'Cat is away. If the owner changes now');
+    await clicks(bob, 'Yes, do it');
+    await sees(bob, 'dialog[open]', 'You own the group');
+  });
+
   test('a conversation without roles is upgraded after a warning, and then has an owner', async () => {
     const ann = await open((await start('Ann', '--dir', join(dir, 'upgrade'), '--group-protocol', '2')).url);
     await befriend(ann, 'Bob');
