@@ -41,7 +41,7 @@ export class DemoModeToggle implements PageSource {
     [this.#node, this.#real, this.#app] = [node, own, app];
     if (!practises) this.#current = own;
     this.#ready = practises ? this.practise(true).catch((error: Error) => this.#fail(error)) : Promise.resolve();
-    // The demo ends when the first real friend adds the user.
+    // End the demo as soon as a real peer adds the user as a pal, so that the page shows that real friend.
     this.#subscription = node.events$.subscribe({
       next: ({ type }) => void (type === 'pal-added' && this.practise(false)),
       complete: () => void this.close(),

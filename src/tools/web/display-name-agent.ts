@@ -82,7 +82,10 @@ export class DisplayNames {
     return label?.slice(LABEL.length) ?? (this.#announced.get(peer) || instead);
   }
 
-  /** Sets a friend's nickname. Other peers are refused, because adding a label would make them pals. */
+  /**
+   * Sets a friend's nickname, which is stored as a label on that pal. Throws for a peer who is not a friend, because
+   * giving a peer a label also adds it as a pal.
+   */
   async setNickname(peer: PeerId, name: string): Promise<void> {
     const { pals } = this.#node;
     const friend = pals.people().find(({ devices }) => devices.includes(peer));

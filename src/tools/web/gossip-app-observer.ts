@@ -21,14 +21,20 @@ export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' |
   readonly received$: Observable<Rumor>;
 };
 
-/** The minimum interval between refreshes of a message's delivery states, since its trace events come in bursts. */
+/**
+ * The minimum interval between two refreshes of the page's list of which peers have received a message. The reports
+ * that a message crossed a link, which trigger these refreshes, come in bursts.
+ */
 const THROTTLE_MS = 80;
 /**
  * The node may report that a message crossed a link before the page's view model has that message. This is the most
  * such reports to buffer (our choice). One message causes fewer, even if it crosses every link.
  */
 const MAX_EARLY = 1_000;
-/** The number of recent messages whose delivery states are refreshed when pals, links or the config change. */
+/**
+ * When pals, links or the gossip config change, the page's list of which peers have received a message is refreshed for
+ * this many of the latest messages.
+ */
 const RECENT = 20;
 
 export class GossipAppObserver {

@@ -186,8 +186,9 @@ export type PageCommand =
   | { readonly do: 'accept'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string }
   /**
-   * Removes a member for good, and answers with an empty list. With `now: false`, if other members are offline, it
-   * removes nobody and answers with their names.
+   * Removes a member from a group for good, and answers with an empty list. A removal can lose those of the member's
+   * messages that only offline members have. So with `now: false`, if other members are offline, the command removes
+   * nobody and answers with their names.
    */
   | {
       readonly do: 'remove';
@@ -204,8 +205,8 @@ export type PageCommand =
   | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
   /**
    * Changes a group's roles, and answers with an empty list. Making a member a reader can lose those of their messages
-   * that only offline members have. So unless it is forced, that change is not made while members are offline, and the
-   * answer lists their names.
+   * that only offline members have. So while members are offline, that change is made only if the user insists;
+   * otherwise the answer lists their names.
    */
   | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }
   /** Revokes a backup. Answers with the groups to which the backup still gives access. */
@@ -229,7 +230,7 @@ export type PageCommand =
   /** Sets a friend's nickname, which only the user sees. */
   | { readonly do: 'name'; readonly peer: string; readonly name: string }
   | { readonly do: 'config'; readonly change: ConfigChange }
-  /** Refreshes a message's delivery states. */
+  /** Asks the node to report again which peers have received the message `id`, and why the others have not. */
   | { readonly do: 'explain'; readonly id: string }
   /** Starts or stops the demo. */
   | { readonly do: 'practise'; readonly on: boolean };
@@ -260,7 +261,10 @@ export interface BackupDownload {
 
 /** The backend of a page. The page's server calls it, or the page itself if the node runs in the same tab. */
 export interface PageSource {
-  /** Sends a snapshot, and then every update. @returns a function that unsubscribes */
+  /**
+   * Sends the listener the whole state that a page displays, and then every change to it.
+   * @returns a function that unsubscribes
+   */
   read(listener: PageListener): () => void;
   perform(command: PageCommand): Promise<unknown>;
   /** Stores a file as an attachment for a message in a group. */

@@ -12,7 +12,7 @@ const NAME = 'diary';
  */
 const MAX_MESSAGES = 150;
 
-/** The fields of a message that are saved. Delivery states are recomputed. */
+/** The fields of a message that are saved. The list of which peers have received it is not saved, but recomputed. */
 export type ArchivedMessage = Omit<MessageView, 'fates' | 'group'>;
 
 interface Numbered {
@@ -29,7 +29,7 @@ const agent: Agent = {
 export class SavedGossipMessages {
   readonly #agent: App;
   readonly #app: string;
-  /** The messages archived before this run, oldest first. */
+  /** The messages that were already on disk when this object was opened, oldest first. */
   readonly entries: readonly ArchivedMessage[];
   #next: number;
 
@@ -48,7 +48,7 @@ export class SavedGossipMessages {
     const entry: ArchivedMessage = { id, at, text, mine, hops, ...(from !== undefined && { from }) };
     const numbered: Numbered = { number: this.#next, app: this.#app, entry };
     this.#next += 1;
-    // A failed write, as on a full disk, only loses the archived copy.
+    // Ignore a failed write, as on a full disk. The page then only lacks this message after the next restart.
     this.#agent.poke('keep', numbered).catch(() => undefined);
   }
 

@@ -1,6 +1,6 @@
 /**
- * The web page's view model: holds the current state, and pushes changes to the listening pages. It does not call the
- * node: observers feed it.
+ * The web page's view model: holds the state that the page displays, and pushes changes to all open pages. It never
+ * calls the node. Other classes, such as `GroupObserver`, watch the node and write its changes here.
  */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
@@ -35,10 +35,13 @@ const MAX_HOPS = 2_000;
  */
 const MAX_FILES = 1_000;
 
-/** Delivery states, best first. A person's state is the best one among their devices. */
+/**
+ * The states of a message's delivery to one peer, from "the peer has it" down to "the `tell` policy excludes the peer".
+ * For a person with several devices, the page shows whichever of their states comes first in this list.
+ */
 const STATE_PRIORITY: readonly DeliveryView['state'][] = ['had', 'has', 'here', 'sent', 'waiting', 'away', 'refused'];
 
-/** The snapshot's fields that never change. */
+/** The fields of the page's state that no update ever changes. */
 export type FixedFields = Pick<PageSnapshot, 'app' | 'beyond' | 'canPractise'>;
 
 export class ViewModel {
@@ -62,7 +65,10 @@ export class ViewModel {
     [this.#me, this.#fixed, this.#personOf] = [me, frame, personOf];
   }
 
-  /** Sends a snapshot, and then every update. @returns a function that unsubscribes */
+  /**
+   * Sends the listener the whole state that a page displays, and then every change to it.
+   * @returns a function that unsubscribes
+   */
   read(listener: PageListener): () => void {
     const [messages, happenings, hops] = [
       [...this.#messages.values()].sort((a, b) => a.at - b.at),
@@ -98,7 +104,7 @@ export class ViewModel {
     this.#emit({ is: 'message', message });
   }
 
-  /** Removes a message that has left its group's history. */
+  /** Removes a group message from all open pages, for example because its author deleted it. */
   takenBack(id: string): void {
     if (this.#messages.delete(id)) this.#emit({ is: 'gone', message: id });
   }

@@ -20,13 +20,16 @@ import type { DemoName } from './demo-script.ts';
 import { textOf } from '../message-text.ts';
 
 const HOPS = 3;
-/** The interval between two scripted messages. */
+/** The interval between two of the prewritten messages that the demo's pretend friends post. */
 const TALK_MS = 7_000;
-/** The interval between two scripted messages once the script repeats. */
+/** The interval between the demo's prewritten messages once all of them have been posted, and they repeat. */
 const SLOW_TALK_MS = 25_000;
-/** The script pauses this long after a message of the user, so that no scripted message distracts from the answer. */
+/**
+ * After the user writes, the demo posts none of its prewritten messages for this long, so that they do not distract
+ * from the reply that a pretend friend sends to the user.
+ */
 const QUIET_MS = 15_000;
-/** The script starts after this delay, so that the user can write first. */
+/** The demo posts its first prewritten message after this delay, so that the user can write first. */
 const FIRST_TALK_MS = 25_000;
 /**
  * The delay before a demo peer answers the user: long enough to watch the user's message spread, short enough to feel

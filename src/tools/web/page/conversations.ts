@@ -36,7 +36,10 @@ export function messagesIn(name: string): readonly MessageView[] {
   return messagesByConversation.value.get(name) ?? [];
 }
 
-/** Returns a conversation's title. A group that the page created for an invite is called by its members' names. */
+/**
+ * Returns a conversation's title. When the user invites somebody without choosing a group, the page creates one under a
+ * generated name. Such a group is titled with its other members' names instead.
+ */
 export function titleOf(name: string): string {
   if (name === '') return 'Friends and theirs';
   return autoGroupCreatedMs(name) === undefined ? name : list(othersIn(name)) || 'Just you';

@@ -24,7 +24,10 @@ const link = signal(decoded(location.hash.slice(1)));
 history.replaceState(null, '', location.pathname);
 const name = signal(localStorage.getItem('name') ?? '');
 const problem = signal('');
-/** The onboarding stage. `linking` means that the invite failed, and the user may retry it or enter another. */
+/**
+ * The step of joining that an invited friend is at. `naming`: the page asks for their name. `opening`: their node is
+ * starting. `linking`: the invite failed, and they may retry it or enter another. `ready`: the chat is displayed.
+ */
 const stage = signal<'naming' | 'linking' | 'opening' | 'ready'>('naming');
 const MAX_NAME = 40;
 let backup: NodeOptions['backup'];

@@ -7,7 +7,10 @@ import type { PageBackend } from './state.ts';
 
 const RETRY_MS = 500;
 const MAX_RETRY_MS = 5_000;
-/** The `sessionStorage` entry with the page's access key, so that the page still has access after a reload. */
+/**
+ * The name of the `sessionStorage` entry that holds the secret with which the page authenticates to the node, so that
+ * the page still has access after a reload.
+ */
 const STORAGE_KEY = 'key';
 const REFUSED: Readonly<Record<number, typeof status.value>> = { 401: 'locked', 503: 'crowded' };
 
@@ -15,14 +18,20 @@ let key = '';
 /** The secret URL prefix under which the node serves attachments. */
 let filesPath = '';
 
-/** Moves the access key from the URL to `sessionStorage`, which keeps it off the screen and out of the history. */
+/**
+ * Moves the secret with which the page authenticates to the node (its access key) from the URL to `sessionStorage`,
+ * which keeps it off the screen and out of the browser's history.
+ */
 function takeKey(): void {
   key = location.hash.slice(1) || sessionStorage.getItem(STORAGE_KEY) || '';
   sessionStorage.setItem(STORAGE_KEY, key);
   history.replaceState(null, '', location.pathname);
 }
 
-/** Stays connected to the node for ever. It reconnects with exponential back-off, and then gets a new snapshot. */
+/**
+ * Stays connected to the node for ever. It reconnects with exponential back-off, and the node then sends the page's
+ * whole state again.
+ */
 export async function connect(): Promise<never> {
   takeKey();
   setBackend({
@@ -34,8 +43,8 @@ export async function connect(): Promise<never> {
       Promise.resolve(filesPath + query({ group, file, name, type, key: sealing })),
   } satisfies PageBackend);
   let goOn: () => void = () => undefined;
-  // Pasting the link with the access key into this tab changes only the fragment, which does not reload the page. So
-  // take the key and reconnect here.
+  // The secret with which the page authenticates to the node is in the URL's fragment. If the user pastes a URL that
+  // differs only in that fragment, the browser does not reload the page, so read the new secret and reconnect here.
   addEventListener('hashchange', () => {
     takeKey();
     goOn();

@@ -18,8 +18,8 @@ import type {
 import { hopped, isHeld, reset, show, shown } from './graph/propagation-playback.ts';
 
 /**
- * The state of the page's connection to the node. `locked`: the access key is missing or wrong. `crowded`: the node
- * serves too many pages.
+ * The state of the page's connection to the node. `locked`: the secret from the page's URL, which authenticates the
+ * page to the node, is missing or wrong. `crowded`: the node serves too many pages.
  */
 export const status: Signal<'connecting' | 'live' | 'lost' | 'locked' | 'crowded'> = signal('connecting');
 export const all: Signal<PageSnapshot | undefined> = signal(undefined);
@@ -159,7 +159,8 @@ function applyMessage(incoming: MessageView): void {
   if (!isNew) return;
   announcement.value = `${incoming.mine ? 'You' : nameOf(incoming.from ?? '')}: ${incoming.text}`;
   if (!isInOpenConversation(incoming)) return;
-  // The graph shows the user's own message at once. Other messages wait until the current one's display time ends.
+  // The friend graph animates one message at a time. A message that the user has just sent replaces the current one at
+  // once, whereas others wait until the current one has been on screen for a minimum time.
   const isOurs = incoming.mine && Date.now() - incoming.at < NOW_MS;
   if (isOurs) person.value = '';
   const isFirst = shown.value === '' && (incoming.mine || incoming.group === undefined);

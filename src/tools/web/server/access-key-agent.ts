@@ -1,4 +1,7 @@
-/** An agent that persists the web page's access key, and gives the CLI the page's URL. */
+/**
+ * An agent that persists the web page's access key, the secret in the page's URL with which a browser authenticates to
+ * the node. It also gives the CLI that URL.
+ */
 import { randomBytes } from 'node:crypto';
 import { save } from '../../../base/agent.ts';
 import type { Agent } from '../../../base/agent.ts';
@@ -8,7 +11,8 @@ const KEY_BYTES = 16;
 export const KEY = '/key';
 
 /**
- * Builds the agent. The access key lasts as long as the node's directory, so an open page reconnects after a restart.
+ * Builds the agent that stores the secret with which the web page authenticates to the node. The secret is generated
+ * once and saved in the node's directory, so an open page can reconnect after the node restarts.
  */
 export function pageAgent(address: () => PageAddress | undefined): Agent {
   return {

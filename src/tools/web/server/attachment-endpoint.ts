@@ -8,15 +8,15 @@ import { serveFile } from '../../../groups/files/streaming/serve-file.ts';
 import { HEADERS } from './static-files.ts';
 import type { PageSource } from '../page-protocol.ts';
 
-/** The response header that gives the page the download path. */
+/** The HTTP response header that tells the page the secret URL prefix under which it can download attachments. */
 export const FILES_HEADER = 'hearsay-files';
 /** The URL prefix for uploads. */
 export const UPLOADS = '/files?';
 
 export class AttachmentEndpoint {
   /**
-   * A capability URL for downloads, since `<img>` requests cannot carry the page's access key. Only a page that
-   * presents the access key learns this URL.
+   * The unguessable URL prefix for downloads. The page's other requests authenticate with a secret in a header, which
+   * the request of an `<img>` cannot carry. Only a page that has authenticated in that way learns this prefix.
    */
   readonly path: string = `/files/${randomBytes(16).toString('base64url')}?`;
   readonly #source: PageSource;

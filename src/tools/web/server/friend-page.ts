@@ -1,6 +1,6 @@
 /**
- * Serves the friend page, which runs a node in the browser of an invited friend, also on a phone. The page is public,
- * and holds no access key.
+ * Serves the friend page, which runs a node in the browser of an invited friend, also on a phone. Anybody may load the
+ * page: it contains no secret, and gives no control over the node that serves it.
  */
 import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';

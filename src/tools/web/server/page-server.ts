@@ -1,5 +1,6 @@
 /**
- * The web page's HTTP and WebSocket server. It listens on loopback only, and updates and commands need the access key.
+ * The web page's HTTP and WebSocket server. It listens on loopback only, and a browser gets the node's state or sends
+ * commands only if it presents the access key, a secret in the page's URL.
  */
 import { Buffer } from 'node:buffer';
 import { randomBytes, timingSafeEqual } from 'node:crypto';
@@ -18,8 +19,8 @@ import type { PageUpdate, PageSource } from '../page-protocol.ts';
 export const MAX_PAGES = 64;
 export const MAX_COMMAND_BYTES: number = 16 * 1024;
 /**
- * The server disconnects a page whose unsent updates exceed this many bytes. The page reconnects, and gets a new
- * snapshot.
+ * The server disconnects a page whose unsent updates exceed this many bytes. The page reconnects, and then gets its
+ * whole state again.
  */
 const MAX_UNREAD_BYTES: number = 4 * 1024 * 1024;
 
@@ -62,7 +63,7 @@ export async function serve(
 
   const server = createServer((request, response) => void answer(request, response).catch(() => response.destroy()));
 
-  /** Refuses a request with a foreign `Host` or `Origin`. */
+  /** Refuses a request whose `Host` header does not name this server, or whose `Origin` is another site. */
   function refusal({ headers: { host = '', origin } }: IncomingMessage): Refusal | undefined {
     // Accept only this server's own host names, because another site can make its name resolve to this machine (DNS
     // rebinding).
@@ -143,7 +144,7 @@ async function reply(response: ServerResponse, work: () => Promise<unknown>): Pr
   }
 }
 
-/** Streams the snapshot and its updates to each page, until that page's connection closes. */
+/** Sends each page the whole state that it displays, and then every change, until that page's connection closes. */
 class UpdateStreamer {
   readonly #source: PageSource;
   #pages = 0;
@@ -187,7 +188,7 @@ class UpdateStreamer {
 
 /**
  * Serves updates over WebSockets, because browsers allow only six HTTP connections per host. A page cannot set headers
- * on a WebSocket, so the access key comes as the subprotocol.
+ * on a WebSocket, so it sends the secret that authenticates it (its access key) as the name of the subprotocol.
  */
 async function acceptSockets(
   server: Server,
@@ -217,14 +218,20 @@ async function acceptSockets(
   return sockets;
 }
 
-/** Checks the access key in constant time. @returns the refusal if it is wrong */
+/**
+ * Checks, in constant time, the secret with which a page authenticates.
+ * @returns the HTTP status and text to answer with if the secret is wrong
+ */
 function keyRefusal(given: string | undefined, expected: string): Refusal | undefined {
   const [bytes, wanted] = [Buffer.from(given ?? ''), Buffer.from(expected)];
   const isKey = bytes.length === wanted.length && timingSafeEqual(bytes, wanted);
   return isKey ? undefined : [401, 'Open the link that hearsay printed. The key is in it.'];
 }
 
-/** Issues a single-use path that redirects to the page with its access key, and invalidates the previous such path. */
+/**
+ * Issues a single-use URL path, and invalidates the previous one. It redirects to the page's full URL, which contains
+ * the secret that authenticates the page, so a browser can be started without that secret on its command line.
+ */
 function rotateTicket(tickets: Set<string>): string {
   const ticket = `/${randomBytes(16).toString('base64url')}`;
   tickets.clear();
@@ -252,7 +259,10 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Unwraps the error of a failed agent handler, whose cause is more specific. */
+/**
+ * Returns the error to report to the page. If an agent's handler threw, that is the error which it threw, rather than
+ * the generic `HEARSAY_AGENT_FAILED` around it.
+ */
 function reasonOf(error: unknown): { readonly code?: string; readonly message: string } {
   return error instanceof HearsayError && error.code === 'HEARSAY_AGENT_FAILED' && error.cause instanceof Error
     ? error.cause

@@ -42,7 +42,11 @@ export interface ShownPage extends AsyncDisposable {
    * The URL to open. It contains the access key: anybody who has it can read everything, write as you and add friends.
    */
   readonly url: string;
-  /** Returns the page's URL, and a new single-use URL without the access key. @internal */
+  /**
+   * Returns the page's URL, which contains the secret that authenticates the page, and a new single-use URL that
+   * redirects there and does not contain the secret.
+   * @internal
+   */
   newAddress(): PageAddress;
   /** Stops serving the page. The node keeps running. */
   close(): Promise<void>;
@@ -70,7 +74,8 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       : undefined;
   const app = options.app ?? own!;
   const names = new DisplayNames(node);
-  // The page for invited friends' browsers runs only the default chat, so it is not offered for another app.
+  // The page that runs a node in an invited friend's browser has only hearsay's built-in chat app. So do not offer it
+  // if this page displays another app.
   const friendPage = async (): Promise<string | undefined> =>
     app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
   const source = new NodeBackend({ node, app, names, frame: { canPractise: true }, friendPage });
@@ -101,7 +106,8 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       await end();
     };
     const origin = `http://127.0.0.1:${served.port}`;
-    // In the URL's fragment, the access key reaches no request, log or referrer.
+    // The secret that authenticates the page goes into the URL's fragment, which a browser leaves out of requests and
+    // referrers, so that it reaches no log.
     const url = `${origin}/#${key}`;
     newAddress = () => ({ url, urlOnce: origin + served.newTicket() });
     return { url, newAddress, close, [Symbol.asyncDispose]: close };

@@ -20,7 +20,10 @@ export function radiusOf(ring: number, room: number): number {
   return Math.min(RADII[ring] ?? 8, ring === 0 ? Infinity : Math.max(6, room / 2.2));
 }
 
-/** Returns a person's state as a CSS class, and as a note for the label. */
+/**
+ * Returns the CSS class of a person's avatar, which shows for example whether they are online, and the text to append
+ * to their name, such as " is away".
+ */
 function stateOf(id: string): readonly [state: string, note: string] {
   if (id === myId.value) return ['me', ''];
   const member = groups.value.find(({ name }) => name === conversation.value)?.people.find((one) => one.id === id);

@@ -59,7 +59,8 @@ type Projection = (ring: number, across: number) => Point;
 /**
  * Positions the people of the friend graph on rings around the user, one ring for each hop of distance.
  * @param minRings the rings to reserve space for, even if they are empty
- * @param columns the columns over which to spread the friends, if they do not fit into one
+ * @param columns the number of side-by-side columns in which to draw the user's direct friends, who may be too many to
+ *   stand below each other in one
  */
 export function layOut(
   crowd: GraphInput,
@@ -111,7 +112,8 @@ function spotsOf(
   const spots = new Map<string, Spot>();
   const put = (one: string, from: number, to: number): void => {
     const ring = ringOf.get(one)!;
-    // Stretch the positions, so that the outermost people are at the edges.
+    // A person stands in the middle of their share of the ring (the arc of people at one distance from the user), which
+    // would leave a gap at both ends of the arc. Scale the positions up to close those gaps.
     const across = Math.max(-1, Math.min(1, ((from + to) / 2) * (1 + 1 / leaves)));
     spots.set(one, { ...place(ring, ring === 0 ? 0 : across), ring });
     let next = from;
@@ -163,7 +165,10 @@ function wavesOf(
   });
 }
 
-/** Builds the breadth-first tree from the user: each person's distance and children. */
+/**
+ * Searches the friend graph breadth-first from the user. Returns each person's distance in hops, and the people who
+ * were first reached through that person (their children in the search tree).
+ */
 export function treeOf({ me, friends, ties }: GraphInput): HopTree {
   const near = new Map<string, string[]>([[me, [...friends]]]);
   for (const [a, b] of [...ties, ...ties.map(([a, b]) => [b, a] as const)]) near.set(a, [...(near.get(a) ?? []), b]);

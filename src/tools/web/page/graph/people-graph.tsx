@@ -1,4 +1,4 @@
-/** The SVG graph of the user and their friends, with the shown message's propagation. */
+/** The SVG graph of the user and their friends, which animates how one message at a time spreads among them. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { PersonView } from '../../page-protocol.ts';
@@ -38,11 +38,12 @@ const GHOSTS = {
 } as const;
 const RINGS = ['your friends', 'their friends', 'and theirs'];
 /**
- * The space in px for one avatar with its label. The wide layout needs less, since labels can go beside the avatars.
+ * The space in px for one avatar with its label, on a wide and on a narrow screen. A wide screen needs less, since
+ * labels can go beside the avatars there.
  */
 const PERSON_PX = { wide: 26, narrow: 54 };
 const MIN_PEOPLE = 5;
-/** The distance between two columns of friends. */
+/** The distance between the columns in which the user's friends are drawn, if they are too many for one column. */
 const COLUMN_PX = 150;
 const NO_TIES: readonly (readonly [string, string])[] = [];
 /** The assumed width and height of the graph's container in px, until the container has been measured. */
@@ -141,7 +142,10 @@ function peopleShown(): readonly GraphPerson[] {
     .map((one) => ({ id: one.id, relation: one.relation, isHere: isUp(one), via: one.link?.via }));
 }
 
-/** Picks the `most` people to draw: online ones first, and always the sender of the shown message. */
+/**
+ * Picks at most `most` people to draw in the friend graph, online ones first. The sender of the message that the graph
+ * is animating is always among them.
+ */
 function chosenFrom(crowd: readonly GraphPerson[], most: number): readonly GraphPerson[] {
   const sorted = [...crowd].sort((a, b) => Number(b.isHere) - Number(a.isHere));
   const sender = sorted.findIndex(({ id }) => id === message.value?.from);

@@ -4,17 +4,23 @@ import type { Signal } from '@preact/signals';
 import type { HopView } from '../../page-protocol.ts';
 
 export const shown: Signal<string> = signal('');
-/** Whether the user has pinned the shown message, so that a new one does not replace it. */
+/** Whether the message whose path the friend graph animates is pinned, so that a new message does not replace it. */
 export const isHeld: Signal<boolean> = signal(false);
-/** The peer-to-peer transmissions of the shown message that the graph has begun to animate. */
+/**
+ * The friend graph replays how one message spread. These are the transmissions from peer to peer that it has begun to
+ * animate so far.
+ */
 export const drawn: Signal<readonly HopView[]> = signal([]);
 
 const FLIGHT_MS = 520;
-/** The minimum display time of a message: just long enough for its animation, since real chats move fast. */
+/**
+ * The least time for which the friend graph shows one message before the next may replace it. It is just long enough
+ * for the animation, since real chats move fast.
+ */
 const SHOWN_MS = 800;
 /**
- * A message's minimum display time in the demo: long enough to read it. `PRACTICE_OURS_MS` applies to the user's own
- * message, and leaves time to read its delivery states, too.
+ * In the demo, the least time for which the friend graph shows one message before the next may replace it: long enough
+ * to read it. The user's own message gets `PRACTICE_OURS_MS`, which also leaves time to read who received it.
  */
 const PRACTICE_MS = 3_500;
 const PRACTICE_OURS_MS = 5_000;
@@ -25,13 +31,13 @@ const PRACTICE_OURS_MS = 5_000;
 const MAX_TRACKED_MESSAGES = 300;
 
 const hopsByMessage = new Map<string, HopView[]>();
-/** The time at which the animation of the shown message reaches each peer. */
+/** For each peer, the time at which the message that the friend graph is animating arrives at that peer's avatar. */
 let arrivals = new Map<string, number>();
 let timers: ReturnType<typeof setTimeout>[] = [];
 let next: ReturnType<typeof setTimeout> | undefined;
 let shownUntil = 0;
 let isPractice = false;
-/** Whether the user has just sent the shown message. */
+/** Whether the message that the friend graph is animating is one that the user has just sent. */
 let isOurs = false;
 
 /** Shows a message in the graph, and animates its transmissions from peer to peer from the start. */
@@ -62,8 +68,8 @@ export function reset(hops: readonly HopView[], practises: boolean): void {
 }
 
 /**
- * Records one transmission of a message. A new message's first transmission makes the graph show that message, once the
- * current one's display time is over.
+ * Records that a message went from one peer to another. If the message is new, the friend graph switches to it, but
+ * only after the message that it is animating now has been on screen for a minimum time.
  * @param isOpen whether the message's conversation is open
  */
 export function hopped(hop: HopView, isOpen: boolean): void {
@@ -71,8 +77,8 @@ export function hopped(hop: HopView, isOpen: boolean): void {
   if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
-  // In the demo, the message that follows the user's own is the answer to it. The graph keeps showing that answer, and
-  // later messages do not replace it.
+  // In the demo, the message that follows the user's own is a pretend friend's reply to it. The graph keeps showing
+  // that reply, and later messages do not replace it.
   const isAnswer = isPractice && isOurs;
   next = setTimeout(() => !isHeld.value && show(hop.message, isAnswer), Math.max(0, shownUntil - Date.now()));
 }

@@ -1,4 +1,4 @@
-/** The speech bubble with the shown message's text, beside its sender in the graph. */
+/** The speech bubble in the friend graph: the text of the message that the graph animates, beside its sender. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { radiusOf } from './avatar.tsx';
@@ -36,8 +36,8 @@ const NAME_PX = 90;
 const NAME_HALF_PX = 18;
 const SIDES: readonly Side[] = ['above', 'below', 'before', 'after'];
 /**
- * A speech bubble whose position has a higher penalty than this covers an avatar or leaves the drawing area, so it
- * fades early.
+ * Each possible position of a speech bubble gets a penalty score, and the lowest wins. If even that score is above this
+ * value, the bubble covers an avatar or leaves the drawing area, so it fades early.
  */
 const BRIEF_COST = 3;
 
@@ -89,7 +89,8 @@ function sizeOf(bubble: HTMLElement): readonly [number, number] {
 }
 
 /**
- * Computes the speech bubble's position on one side of its speaker, and a penalty by which positions are compared.
+ * Computes the speech bubble's position on one side of its speaker's avatar, and a penalty score, which grows if the
+ * bubble covers avatars or leaves the drawing area. The caller picks the position with the lowest score.
  * @param shift the bubble's offset from its speaker, as a share of its own size
  */
 function placeAt(

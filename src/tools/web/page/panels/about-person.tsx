@@ -1,6 +1,6 @@
 /**
- * The details panel for a person: whether they received the shown message, the network link to them, and buttons to
- * rename, mute or remove them.
+ * The details panel for a person: whether they received the message that the friend graph animates, the network link to
+ * them, and buttons to rename, mute or remove them.
  */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
@@ -142,8 +142,9 @@ function Mute({ of: { devices, name } }: { readonly of: Member }): VNode | null 
 }
 
 /**
- * The control that removes a member from the open group. A friendship ends only if the user ticks that, too. The
- * control asks for confirmation, since the member needs an invite to return.
+ * The control that removes a member from the group whose conversation is open. A friendship with that member continues,
+ * unless the user also chooses to end it. The control asks for confirmation, since the member needs an invite to
+ * return.
  */
 function Membership({ of: { devices, name, relation } }: { readonly of: Member }): VNode | null {
   const [isSure, beSure] = useState(false);
@@ -233,7 +234,7 @@ function connectionText(of: PersonView): string {
   return `connected through ${link.via === '' ? 'a friend' : nameOf(link.via)}, who cannot read it`;
 }
 
-/** Shows whether a peer received the shown gossip message, and if not, why. */
+/** Shows whether a peer received the gossip message that the friend graph animates, and if not, why. */
 function DeliveryStatus({ peer }: { readonly peer: string }): VNode | null {
   const fate = message.value?.group === undefined ? message.value?.fates.find((one) => one.peer === peer) : undefined;
   if (fate === undefined || all.value === undefined) return null;

@@ -16,7 +16,10 @@ const AUDIENCES = [
 const fitting = (text: string): { readonly '--letters': number } => ({ '--letters': text.length });
 const reachOf = (hops: number): string => REACHES[hops] ?? `people ${hops} steps away`;
 
-/** Lists the options for `hear` or `tell`, including an app's current policy that the page does not offer. */
+/**
+ * Lists the choices in the drop-down for `hear` or `tell`. The page normally offers only `mutuals`, `targets` and
+ * `anybody`. If the app has set another policy, that one is added, so that the drop-down can display it.
+ */
 function choicesFor(audience: Whos): {
   readonly value: string;
   readonly text: string;

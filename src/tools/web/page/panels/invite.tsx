@@ -25,8 +25,8 @@ const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link th
 /** The group that the user chose for the invite; "" for a new group. */
 const chosen = signal<string | undefined>(undefined);
 /**
- * The group that the invite leads into. The default is a new group, or `FRIENDSHIP` (no group) if the page shows
- * another app than the default chat.
+ * The group that the invite leads into. Unless the user chooses one, it is a new group (""). If the page displays a
+ * developer's own app instead of hearsay's built-in chat, the default is `FRIENDSHIP`: an invite into no group.
  */
 const targetGroup = computed(() => chosen.value ?? (all.value?.app === DEFAULT_CHAT.app ? '' : FRIENDSHIP));
 /**

@@ -1,4 +1,7 @@
-/** The details panel: the selected person, or else the shown message's origin and delivery states. */
+/**
+ * The details panel. It describes the person whom the user selected. If there is none, it describes the message that
+ * the friend graph animates: where it came from, and which peers have received it.
+ */
 import type { VNode } from 'preact';
 import type { DeliveryView, MessageView } from '../../page-protocol.ts';
 import { autoGroupCreatedMs } from '../../default-gossip-app.ts';

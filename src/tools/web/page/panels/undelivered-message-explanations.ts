@@ -1,11 +1,14 @@
-/** Maps a delivery state to a sentence on why a peer has not received a message, and to a remedy. */
+/** The sentences by which the page explains why a peer has not received a message, and the remedies that it offers. */
 import type { DeliveryView } from '../../page-protocol.ts';
 
 export interface DeliveryReason {
   /** The rest of a sentence that starts with one peer's name. `several` is the form that follows several names. */
   readonly one: string;
   readonly several: string;
-  /** The action that the page offers: add the peer, or raise `hops` from 0. */
+  /**
+   * The remedy that the page offers. `add`: add the peer as a pal. `speak`: raise the hop limit from 0, at which this
+   * node sends nothing.
+   */
   readonly remedy?: 'add' | 'speak';
   /** Set if the message may still be delivered. */
   readonly isWaiting?: true;
@@ -63,7 +66,10 @@ const AWAY: DeliveryReason = {
 };
 const SOON: DeliveryReason = { one: 'gets it in a moment', several: 'get it in a moment', isWaiting: true };
 
-/** Explains why a peer lacks a message; `undefined` unless the delivery state is `waiting`, `refused` or `away`. */
+/**
+ * Explains why a peer lacks a message. Returns `undefined` if there is nothing to explain, as when the peer has the
+ * message or it is on its way.
+ */
 export function reasonOf({ state, reason }: DeliveryView): DeliveryReason | undefined {
   if (state === 'away') return AWAY;
   if (state !== 'waiting' && state !== 'refused') return undefined;
