@@ -43,7 +43,7 @@ export class MemoryNetwork {
   readonly #stalled = new Set<string>();
   #lastHost = 0;
   #lastPort = 0;
-  /** Hole-punching offers that await an answer, by name. */
+  /** The simulated WebRTC offers of hole-punching attempts that await an answer, by the unique id in each offer. */
   readonly #offers = new Map<string, { readonly host: string; resolve(connection: Connection): void }>();
   #lastOffer = 0;
 
@@ -151,7 +151,10 @@ export class MemoryNetwork {
     });
   }
 
-  /** Imitates WebRTC hole punching: the offer holds a name, and the answering side connects to that name. */
+  /**
+   * Imitates WebRTC hole punching. The offering side registers itself under a unique id, which it sends in its offer.
+   * The answering side looks that id up, and the two are connected.
+   */
   #holePunch(host: string, { offer, tell, signal }: HolePunchOptions): Promise<Connection> {
     const name = offer?.name ?? `place${(this.#lastOffer += 1)}`;
     const own = { name, password: 'x'.repeat(22), fingerprint: '0'.repeat(64), candidates: [] };

@@ -68,7 +68,10 @@ export interface ChannelOptions {
   /** Wall clock for certificates: ms since 1970, a whole number. */
   readonly now: () => number;
   readonly listener: ChannelListener;
-  /** Wraps the connection's listener, so that a scheduler can delay reads. By default nothing is delayed. */
+  /**
+   * Wraps the listener that receives the connection's messages. The wrapper may put messages off to a later event-loop
+   * turn, so that one busy connection cannot starve the others. By default nothing is put off.
+   */
   readonly inTurn?: (listener: ConnectionListener) => ConnectionListener;
   /** Rekey thresholds, for tests. Must be the same at both ends. @defaultValue {@link REKEY_AFTER} */
   readonly rekeyAfter?: RekeyAfter;

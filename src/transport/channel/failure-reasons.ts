@@ -1,4 +1,7 @@
-/** Reasons why a channel failed or closed. The answering side counts them, and the dialler turns them into errors. */
+/**
+ * Reasons why a secure channel failed or closed. The node that was dialled only counts them, for diagnostics. The node
+ * that dialled turns them into the error with which its dial fails.
+ */
 import { HearsayError } from '../../base/errors.ts';
 
 export interface ChannelFault {

@@ -31,13 +31,16 @@ export const VERSION: number = Math.max(...VERSIONS);
 /** Identifies a network. Only nodes of the same network talk to each other. */
 export interface NetworkKey {
   readonly id: string;
-  /** The Noise pre-shared key: 32 bytes, stretched from the password. `undefined` in an open network. */
+  /**
+   * The Noise pre-shared key: 32 bytes, derived by key stretching from the password that all nodes of a private network
+   * share. `undefined` if the network has no password.
+   */
   readonly key: Uint8Array | undefined;
 }
 
 /**
- * The result of parsing a dialler's hello: the offered versions and the first Noise message if it is acceptable, or
- * else the fault to count and the refusal to answer with.
+ * The result of parsing a hello, the first message of a connection. If it is acceptable: the link protocol versions
+ * that the dialler offers, and the first Noise message. If not: the reason, and the message to send back, if any.
  */
 export type HelloRead =
   | { readonly ok: true; readonly offered: Uint8Array; readonly noise: Uint8Array }
@@ -56,7 +59,10 @@ const WRONG_KEY = 3;
 const CLOCK_SKEW = 4;
 const CLOCK_BYTES = 8;
 
-/** The Noise prologue, on which both sides must agree: the protocol, the offered versions, and the network. */
+/**
+ * The Noise prologue, on which both sides must agree: a fixed tag that names hearsay, the link protocol versions that
+ * the dialler offered, and the id of the network that both nodes belong to.
+ */
 export function prologue(network: NetworkKey, offered: Uint8Array): Uint8Array {
   return concat([PROLOGUE_TAG, Uint8Array.of(offered.length), offered, new TextEncoder().encode(network.id)]);
 }
@@ -67,7 +73,11 @@ export function encodeHello(network: NetworkKey, noise: Uint8Array, versions: Ui
   return concat([checked, check(network.id, network.key !== undefined, checked)]);
 }
 
-/** Parses a hello and checks its version and network. Never throws. A message that is no hello gets no refusal. */
+/**
+ * Parses a hello, the first message of a connection, and checks that the dialler shares a link protocol version and the
+ * network id with this node. Never throws. A mismatch yields a refusal to send back, but a malformed message gets no
+ * reply.
+ */
 export function readHello(network: NetworkKey, message: Uint8Array): HelloRead {
   const count = message[0] ?? 0;
   const offered = message.slice(1, 1 + count);

@@ -1,4 +1,7 @@
-/** The link core's table of connections, by stage, with the timeout of each stage. Sans-I/O. */
+/**
+ * The link core's table of connections. It groups them by the stage of their life cycle, such as being dialled,
+ * carrying a link or closing, and knows how long a connection may stay in each stage. Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionId, LinkLimits } from './inputs-and-effects.ts';
 
@@ -52,9 +55,9 @@ export interface ConnectionState {
 const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
 
 /**
- * All connections of a node, by id and by the stage of their life cycle. Callers check how many connections a stage may
- * hold before they add one. The exceptions are replaced connections (`losing`) and closing ones (`leaving`), whose
- * excess the method `surplus` finds.
+ * All connections of a node, by id and by the stage of their life cycle. The table enforces no limits: callers check
+ * the size of a stage before they add a connection. Connections that were replaced (`losing`) or are closing
+ * (`leaving`) are added unchecked, and the method `surplus` afterwards picks one to drop if there are too many.
  */
 export class ConnectionTable {
   readonly #limits: LinkLimits;

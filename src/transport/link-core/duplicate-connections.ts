@@ -30,7 +30,8 @@ export class DuplicateConnections {
 
   resolve(peer: PeerId, current: ConnectionState, challenger: ConnectionState): void {
     if (!this.#beats(peer, challenger, current)) {
-      // A relayed duplicate suggests that the peer has lost the direct connection without this node noticing.
+      // If the peer connects through a relay although it already has a link, it may have lost that link's connection
+      // without this node noticing. So ping the peer on that connection.
       if (challenger.isRelayed) this.#context.probe(current, PROBE_TIMEOUT_MS);
       return this.#lose(peer, challenger);
     }

@@ -49,7 +49,10 @@ export class LinkContext {
     this.checkWithin(checkIntervalMs(this.limits));
   }
 
-  /** Sends goaway and closes a connection, which stays `leaving` until it is closed. */
+  /**
+   * Sends goaway and starts to close a connection. The connection stays in the table, in the stage `leaving`, until its
+   * socket has closed.
+   */
   leave(connection: ConnectionState, reason: string): void {
     this.emit({ type: 'Close', connection: connection.id, reason });
     this.connections.move(connection, 'leaving', this.nowMs);

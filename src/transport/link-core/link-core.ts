@@ -132,7 +132,10 @@ export class LinkCore {
     connections.add(id, 'accepted', nowMs, hostPrefix, relayHost);
   }
 
-  /** The half-open connections that a new one may evict, oldest first. Empty while there is room. */
+  /**
+   * The inbound connections with an unfinished handshake that may be evicted for a new one, oldest first. The list is
+   * empty while the limits on such connections are not reached.
+   */
   #halfOpenToEvict(relayHost: string | undefined): readonly ConnectionState[] {
     const { connections, limits } = this.#context;
     const halfOpen = connections.in('accepted');
@@ -255,7 +258,8 @@ export class LinkCore {
     for (const { connection: id, frames } of readings) {
       const connection = this.#context.connections.get(id);
       if (connection?.stage !== 'linked') continue;
-      // Frames from before the wake-up do not prove that the link is alive.
+      // Frames received before this machine slept or changed networks do not prove that the link is still alive, so
+      // count only those that arrive from now on.
       connection.frames = frames;
       this.#context.probe(connection, WAKE_TIMEOUT_MS);
     }

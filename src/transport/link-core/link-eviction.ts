@@ -5,10 +5,12 @@ import type { ConnectionState } from './connection-table.ts';
 import type { LinkNeed } from './inputs-and-effects.ts';
 
 /**
- * Chooses the link to evict for a new connection. The first choice is the oldest idle link of the IP address range that
- * has the most idle links. If none is idle, the candidate is chosen in the same way among the links that are in use but
- * not needed (the user neither added their peer nor named its address). That candidate is evicted only if the new
- * connection is needed, or comes from a range with at least two fewer such links.
+ * Chooses the link to evict for a new connection. A link is *needed* if the user added its peer or named its address,
+ * and is never evicted. Any other link is *used* while the peer or a local agent uses it, and *idle* otherwise.
+ *
+ * The first choice is the oldest idle link of the IP address range that has the most idle links. If none is idle, a
+ * used link is chosen in the same way. That one is evicted only if the new connection is needed, or comes from a range
+ * with at least two fewer used links.
  * @param links oldest first
  */
 export function linkToEvict(
@@ -28,8 +30,9 @@ export function linkToEvict(
 }
 
 /**
- * The IP address range to which a connection is attributed when links are shared out fairly among ranges. A relay may
- * lie about its callers' addresses, so all connections through one relay count as one range.
+ * The IP address range under which a connection is counted. When a limit on connections is reached, the range that has
+ * the most loses one. A relay may lie about its callers' addresses, so all connections through one relay count as one
+ * range.
  */
 export function rangeOf({ id, hostPrefix, relayHost }: ConnectionState): string {
   return relayHost ?? (hostPrefix === '' ? `connection ${id}` : hostPrefix);

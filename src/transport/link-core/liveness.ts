@@ -42,8 +42,9 @@ export function restartClocks(connection: ConnectionState, nowMs: number): void 
 }
 
 /**
- * Gives the peer of a suspect connection `patienceMs` to send a frame, instead of two heartbeat intervals. An earlier
- * deadline stays. The caller sends the ping.
+ * Shortens the failure detection of a connection that may have died, for example while this machine slept: the peer now
+ * has `patienceMs` to send a frame, instead of two heartbeat intervals. If a pending ping has an earlier deadline,
+ * nothing changes. The caller must send the peer a ping.
  */
 export function startProbe(connection: ConnectionState, patienceMs: number, nowMs: number): void {
   if (connection.pingedAtMs !== undefined && connection.pingedAtMs + connection.patienceMs <= nowMs + patienceMs)

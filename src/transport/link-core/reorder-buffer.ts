@@ -64,7 +64,7 @@ export class ReorderBuffer {
     return message;
   }
 
-  /** Forgets a closed connection. Early messages from it stay buffered. */
+  /** Forgets a closed connection. Its messages that arrived ahead of their predecessors stay buffered. */
   ended(connection: ConnectionId): void {
     this.#numbers.delete(connection);
   }

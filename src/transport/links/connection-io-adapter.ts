@@ -48,7 +48,10 @@ export interface OpenConnection {
   isRelayed: boolean;
   /** The relay through which an inbound connection came. */
   via: PeerId | undefined;
-  /** Whether the connection became a link, or its failure has been reported. */
+  /**
+   * True once the connection has become a link, or its failure to become one has been reported. It ensures that only
+   * one outcome is reported for each connection.
+   */
   reported: boolean;
 }
 
@@ -163,8 +166,9 @@ export class ConnectionIoAdapter {
 
   shakeHands(connection: OpenConnection, socket: Connection): void {
     const { now, needOf } = this.#options;
-    // Until it is authenticated, a peer gets a pal's priority in the read scheduler, because it may be one. It cannot
-    // send much before the handshake ends.
+    // When this node is busy, it reads the messages of peers that the user added before those of others. A peer that is
+    // not authenticated yet gets that priority too, because it may be one of them. It cannot send much before the
+    // handshake ends.
     const isFriend = (): boolean =>
       connection.channel?.peer === undefined || needOf === undefined || needOf(connection.channel.peer) === 'needed';
     const { dialled, address, expected } = connection;

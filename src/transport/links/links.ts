@@ -67,7 +67,10 @@ export class Links {
   #closing: Promise<void> | undefined;
   #onEmpty: (() => void) | undefined;
 
-  /** @throws HearsayError `HEARSAY_BAD_CONFIG` unless the network key has 32 bytes */
+  /**
+   * @throws HearsayError `HEARSAY_BAD_CONFIG` if `networkKey`, the Noise pre-shared key, is given and does not have 32
+   *   bytes
+   */
   constructor(options: LinksOptions) {
     const { identity, limits, networkKey, needOf, events } = options;
     const keyBytes = networkKey?.length ?? NETWORK_KEY_BYTES;
@@ -190,8 +193,8 @@ export class Links {
   }
 
   /**
-   * Adopts a hole-punched connection to a peer. The link migrates to it if the peer authenticates, and stays where it
-   * is otherwise.
+   * Adopts a hole-punched connection to a peer. The link migrates to it if the peer authenticates, and otherwise stays
+   * on its current connection.
    * @param begins whether this node initiates the handshake
    */
   add(peer: PeerId, socket: Connection, begins: boolean): void {
@@ -314,8 +317,9 @@ export class Links {
     const isAddress = !isPeerId(target);
     const dial = (address: string): Promise<PeerId> =>
       this.#dial(address, isAddress ? parseAddress(address).peer : target, !isAddress);
-    // Try several of a peer's addresses in parallel only while few dials are pending. Otherwise the dials to many
-    // offline pals would leave no slot for a dial that a user waits for.
+    // Try several of a peer's addresses in parallel only while few dials are pending. Pending dials count towards
+    // `maxLinks`, so the dials to many offline pals could otherwise reach that limit, and a dial that a user waits for
+    // would be refused.
     const mayHurry = (): boolean => this.#dials.size < this.#options.limits.maxLinks / 4;
     try {
       const addresses = isAddress

@@ -40,8 +40,8 @@ export interface LinkEvents {
 }
 
 /**
- * The verdict on whether this node may dial an address that its user did not name. If it may, `admits` checks each IP
- * address that the host name resolves to.
+ * The verdict on whether this node may dial an address that did not come from its user, such as one that a peer sent.
+ * If it may, `admits` checks each IP address that the host name resolves to.
  */
 export type Vetted = { readonly ok: false } | { readonly ok: true; readonly admits?: (ip: string) => boolean };
 
@@ -58,8 +58,9 @@ export interface LinksOptions {
   /** The known addresses of a peer, the most promising first. */
   readonly addressesOf: (peer: PeerId) => readonly string[];
   /**
-   * Decides whether this node may dial `url`, an address that its user did not name, to reach `peer`. The result may
-   * include a function, `admits`, that checks each IP address to which the host name resolves. Allows all by default.
+   * Decides whether this node may dial `url` to reach `peer`. It is asked about addresses that did not come from the
+   * user, such as those that a peer sent. The result may include a function, `admits`, that checks each IP address to
+   * which the host name resolves. Allows all by default.
    */
   readonly vet?: (peer: PeerId | undefined, url: string) => Vetted;
   /**

@@ -1,8 +1,8 @@
 /**
- * Fair scheduling of reads between connections. Once the messages of an event-loop turn have taken 10 ms, connections
- * of ordinary peers wait for the next turn. A peer that the user added or named by its address waits only once its own
- * messages have taken 10 ms. A waiting connection is paused, so TCP slows its sender. A connection without competitors
- * gets all the time there is. I/O adapter.
+ * Fair scheduling of reads between connections. Once handling received messages has taken 10 ms in one event-loop turn,
+ * further messages wait for the next turn. A peer that the user added or named by its address has priority: it waits
+ * only once its own messages have taken 10 ms. A waiting connection is paused, so TCP slows its sender. A connection
+ * without competitors gets all the time there is. I/O adapter.
  */
 import { nextTurn } from '#platform';
 import type { Connection, ConnectionListener } from '../transport.ts';
@@ -40,8 +40,8 @@ export class ReadScheduler {
   #isScheduled = false;
 
   /**
-   * Wraps a listener so that it is called within the connection's time budget. A connection that cannot pause, as in a
-   * browser, gets the listener unchanged.
+   * Wraps a connection's listener, so that its calls are put off to a later event-loop turn once handling messages has
+   * taken too long in the current one. A connection that cannot pause, as in a browser, gets the listener unchanged.
    */
   share(connection: Connection, listener: ConnectionListener, isFriend: () => boolean): ConnectionListener {
     if (connection.pause === undefined) return listener;

@@ -35,8 +35,8 @@ export class StaticKey {
   }
 
   /**
-   * The keys for a new handshake, rotated first if they are a day old or the clock was set back as far. Handshakes in
-   * progress keep their keys.
+   * Returns this node's Noise static key and certificate for a new handshake. It first replaces them if they are a day
+   * old, or if the clock now shows a day or more before their creation. Handshakes in progress keep their keys.
    */
   party(nowMs: number): Party {
     if (Math.abs(nowMs - this.#issuedMs) >= RENEW_AFTER_MS) {

@@ -51,7 +51,8 @@ export class TransportsByScheme {
   #serving(scheme: string, address: string): Transport {
     const transport = this.#transports.get(scheme);
     if (transport !== undefined) return transport;
-    // Schemes with a plus are internal to the relay client (network/relay/relay-client.ts), so the error omits them.
+    // URL schemes that contain a `+`, such as `door+ws`, are internal to the relay client
+    // (network/relay/relay-client.ts), so the error's list of valid schemes omits them.
     const schemes = [...this.#transports.keys()].filter((each) => !each.includes('+'));
     const rule = `to begin with one of ${schemes.map((each) => `${each}://`).join(', ')}`;
     throw new HearsayError('HEARSAY_BAD_ADDRESS', { field: 'address', rule, value: address });

@@ -116,7 +116,7 @@ export class DataConnection implements Connection {
     this.#read();
   }
 
-  /** The channel is gone. */
+  /** Ends this connection, because the WebRTC data channel under it has closed or failed. */
   lost(): void {
     this.#stop(this.#closing ? 'closed' : 'lost');
   }

@@ -68,7 +68,9 @@ export class EndpointUdpProxy {
     clearTimeout(this.#timeout);
   }
 
-  /** Aborts the caller's connection, or just the proxy if there is none yet. */
+  /**
+   * Aborts the WebRTC connection to the dialling peer. If that connection does not exist yet, closes only this proxy.
+   */
   cancel(): void {
     if (this.connection === undefined) this.end();
     else this.connection.lost();

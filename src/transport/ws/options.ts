@@ -49,7 +49,10 @@ export interface WsTransportOptions {
   readonly onRefused?: (reason: WsRefusal, host: string) => void;
 }
 
-/** The part of `http.IncomingMessage` and `http.ServerResponse` that most pages need. */
+/**
+ * The part of `http.IncomingMessage` and `http.ServerResponse` that is typed for the transport's option `page`, an HTTP
+ * request handler that serves a web page. Most such handlers need no more.
+ */
 export interface WebRequest {
   readonly url?: string | undefined;
   readonly method?: string | undefined;

@@ -24,7 +24,8 @@ let used = 0;
 
 /**
  * Writes a message as one binary frame.
- * @param socket must have nothing queued: each frame that waits for a slow reader keeps a whole buffer in memory
+ * @param socket must have no unsent data. Frames are slices of a large shared buffer, and each frame that waits for a
+ *   slow reader keeps its whole buffer in memory
  * @param message at most half of `BUFFER_BYTES`. It is copied
  */
 export function writeFrame(socket: Duplex, message: Uint8Array, isClient: boolean, onSent?: () => void): void {

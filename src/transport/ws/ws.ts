@@ -229,8 +229,8 @@ function isForeignPage(
 ): boolean {
   if (origin === undefined || OWN_COMPUTER.test(origin)) return false;
   if (origins.includes(origin) || origins.includes('*')) return false;
-  // The node's own page at a host name from the option `announce` is recognised by `Origin` alone, because a reverse
-  // proxy may rewrite `Host`.
+  // A web page that this node serves may dial it. If the page was loaded from one of the node's public host names
+  // (option `announce`), recognise it by the `Origin` header alone, because a reverse proxy may rewrite `Host`.
   if (page !== undefined && URL.canParse(origin) && hosts.has(new URL(origin).hostname)) return false;
   const name = host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
   const isOurs = page !== undefined && [`http://${host}`, `https://${host}`].includes(origin) && isIP(name) > 0;
