@@ -36,7 +36,7 @@ export interface GossipConfig {
    * Proxy passing: hides who wrote a message by handing it to another peer first. With `true`, this node and each peer
    * that is handed the message toss a coin to decide whether to hand it on or to publish it. `'stem'` hides more, like
    * the stem phase of Dandelion++: your own messages always go through another peer, the same one for about ten
-   * minutes. Both need `hops` of 2 or more, or `passWithOneHop`.
+   * minutes. Both need `hops` of 2 or more, unless the app sets the option `passWithOneHop`.
    * @defaultValue `false` (Urbit's example)
    */
   readonly pass: boolean | 'stem';
@@ -87,7 +87,8 @@ export function gossipConfig(given: unknown, maxHops: number, hopsToPass: number
 /**
  * Validates a change of the config. Fields that are missing or `undefined` stay out of the result.
  * @param current the config to change
- * @param code the config given in code, whose `hops` apply to this node's messages under `pass: 'stem'`
+ * @param code the config that the app passed to `withGossip`. Under `pass: 'stem'`, this node's messages start with its
+ *   `hops`, and not with the user's
  * @param hopsToPass the least `hops` with which `pass` may be on
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value
  */
@@ -182,7 +183,7 @@ export function toSaved(chosen: unknown): unknown {
 
 export { fromSaved } from '../marks/saved-gossip-config.ts';
 
-/** Whether two configs agree in every field that this code knows. */
+/** Whether two gossip configs agree in `hops`, `hear`, `tell` and `pass`. Any other field is ignored. */
 export function sameConfig(one: unknown, other: unknown): boolean {
   return Object.keys(DEFAULT_GOSSIP_CONFIG).every((field) => isSame(fieldOf(one, field), fieldOf(other, field)));
 }

@@ -67,17 +67,18 @@ export class GossipRun {
   /**
    * An optimisation that saves looking a rumor up in the seen-set twice, on arrival and again on delivery to the agent.
    *
-   * This token is replaced whenever the gossip core handles an input that might mark a waiting rumor as seen. A new
-   * rumor stores the token on arrival, and needs no second lookup if the token is the same on delivery. Two frequent
-   * inputs leave the token unchanged: receiving a rumor, and publishing one. The ids of published rumors go into the
-   * short list `#published` instead, which delivery checks; the token is replaced when that list is full.
+   * This empty object works like a version number of the seen-set. It is replaced whenever the gossip core handles an
+   * input that might mark as seen a rumor which has arrived but is not delivered yet. A new rumor stores the object on
+   * arrival, and needs no second lookup if this field still holds the same object on delivery. Two frequent inputs do
+   * not replace it: receiving a rumor, and publishing one. The ids of published rumors go into the short list
+   * `#published` instead, which is checked on delivery; the object is replaced when that list is full.
    */
   #since: object = {};
   #published: RumorId[] = [];
   readonly #choices: ConfigChoices;
   /**
-   * The effects that save the changes to the gossip config which the user made on other devices while the app was not
-   * running here.
+   * The user may have changed the gossip config on other devices while the app was not running here. These effects save
+   * those changes on this device, and are performed when the agent starts.
    */
   readonly #followed: readonly Effect[];
   /**
@@ -123,7 +124,9 @@ export class GossipRun {
     return this.#core.config;
   }
 
-  /** Starts the gossip core, and then performs the inner agent's first effects: test/rules.md#w1. */
+  /**
+   * Starts the gossip core, and then performs the effects of the inner agent's `onInit` or `onLoad`: test/rules.md#w1.
+   */
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
     const own = (now: Bowl): readonly Effect[] => {
       if (arm === 'onInit') this.#firstBowl = now;
@@ -161,7 +164,8 @@ export class GossipRun {
     if (path !== RUMORS_PATH) return refuse(FORBIDDEN);
     if (!this.#core.mayTell(peer)) return this.#step({ type: 'WatchAsked', peer }, bowl);
     const answers = this.#inner.onWatch?.(SOURCE_PATH, { ...innerBowl(bowl), isReturning: hasSubscribed(bowl, peer) });
-    // The gossip core checks `tell` again, because it may have changed while the promise of `onWatch` was pending.
+    // The gossip core checks again that `tell` allows this subscriber, because the policy may have changed while the
+    // inner agent's asynchronous `onWatch` was running.
     const admit = (now: Bowl): readonly Effect[] => [
       ...this.#step({ type: 'WatchAsked', peer }, now),
       ...(this.#inner.onWatch === undefined ? [] : noteSubscriber(now, peer, (one) => this.#core.isTarget(one))),
@@ -246,7 +250,8 @@ export class GossipRun {
   }
 
   /**
-   * Forwards the inner agent's effects to the host, after the wrapper's `own` effects.
+   * Turns the effects that the inner agent's handler returned into effects for the host.
+   * @param own computes the effects of `withGossip` itself for the same event, which are performed first
    * @param serving the peer that is subscribing, if the effects come from the agent's `onWatch` for that peer
    */
   #forward(effects: Effects, bowl: Bowl, own?: (bowl: Bowl) => readonly Effect[], serving?: PeerId): Effects {
@@ -374,7 +379,11 @@ export class GossipRun {
     });
   }
 
-  /** Delivers a rumor that an earlier event accepted: one passed to this node as a proxy, or one of an unknown mark. */
+  /**
+   * Delivers a rumor to the inner agent in an event of its own, after the event in which the rumor arrived. That is
+   * done for a rumor that was passed to this node as a proxy, and for one whose mark this version of the app does not
+   * know.
+   */
   #deliverLate(fact: Fact, bowl: Bowl): Effects {
     const { id } = fact;
     if (id === undefined) return undefined;

@@ -32,7 +32,7 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
   readonly our: PeerId;
   /** The highest hop limit that the app lets its users choose, 1 to 15. */
   readonly maxHops: number;
-  /** The config given in code. */
+  /** The config that the app passed to `withGossip`, before any change at run time. */
   readonly given: GossipConfig;
   /** The fields of the config that were changed at run time, as they were saved; `undefined` if none was. */
   readonly persisted: unknown;

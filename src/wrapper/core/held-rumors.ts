@@ -42,7 +42,7 @@ export interface HeldRumor<Body> {
 export interface HeldRoute {
   /** The hops that the rumor has left at this node. */
   readonly hops: number;
-  /** The peer that passed the rumor here; `undefined` for an own rumor, or one from before a restart. */
+  /** The peer that passed the rumor to this node; `undefined` if this node wrote it, or restored it from disk. */
   readonly from: PeerId | undefined;
   /** The proxy to which the rumor was passed. */
   readonly proxy: PeerId | undefined;

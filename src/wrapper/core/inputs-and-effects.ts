@@ -61,7 +61,9 @@ export type Input<Body> =
   | { readonly type: 'OverlayKicked' }
   /** A peer wants to subscribe to this node's rumors, and the inner agent allows it. */
   | { readonly type: 'WatchAsked'; readonly peer: PeerId }
-  /** The peer ended one of its subscriptions, or was lost. */
+  /**
+   * One of the peer's subscriptions to this node's rumors ended, because the peer unsubscribed or its link was lost.
+   */
   | { readonly type: 'SubscriberLeft'; readonly peer: PeerId }
   /** The agent publishes a rumor. `hops` is an optional limit below that of the config. */
   | {

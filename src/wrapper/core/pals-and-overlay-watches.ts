@@ -78,8 +78,9 @@ export class PalsAndOverlayWatches<Body> {
     this.joinOverlay();
   }
 
-  // The host saves timers across restarts, so a retry timer from before a restart may still fire. The two methods below
-  // therefore subscribe again only if a retry was scheduled since the agent last started.
+  // The host saves timers across restarts, so a retry timer from before a restart may still fire. The two methods
+  // below, which retry a refused subscription to this node's list of pals or of overlay neighbours, therefore act only
+  // if a retry was scheduled since the agent last started.
 
   retryPals(list: PalsList): void {
     if (this.#palsRetries.delete(list)) this.#context.emit({ type: 'WatchPals', list });

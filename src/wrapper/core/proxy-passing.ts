@@ -94,7 +94,8 @@ export class ProxyPassing<Body> {
   /**
    * Starts holding a rumor for proxy passing. After a random delay it goes to a proxy, or to all subscribers. A rumor
    * that is already held came back in a loop, and is sent on again after a new delay.
-   * @param isBeingDelivered the agent is about to receive the rumor, and the caller will then call {@link delivered}
+   * @param isBeingDelivered true if the local agent is about to receive the rumor. The caller must afterwards record
+   *   that it did, by calling {@link delivered}
    * @returns whether the rumor goes to a proxy first
    */
   take(given: Passed<Body>, isBeingDelivered = false): boolean {
@@ -131,8 +132,9 @@ export class ProxyPassing<Body> {
    *
    * The exception is a copy that comes from the proxy to which this node passed the rumor, and has less than half of
    * the rumor's hops left. That proxy may have sent it to nobody else, and forwarding such a copy would not spread it
-   * far enough. Half is our choice: if the copy had to have all its hops, one author in ten would time out and publish
-   * its own rumor; with half, one in 200 does.
+   * far enough. The threshold of half is our choice. An author that accepts no copy in time publishes its rumor itself,
+   * which can reveal it. If the copy had to have all its hops, that would happen to one author in ten; with half, it
+   * happens to one in 200.
    */
   publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
     const rumor = this.#held.get(id);
@@ -161,7 +163,7 @@ export class ProxyPassing<Body> {
 
   /**
    * Sends a rumor to a proxy, or publishes it, now that the random delay which hides its author is over. Does nothing
-   * if the rumor was not waiting.
+   * if this node no longer holds the rumor, or no such delay was running for it.
    */
   due(id: RumorId): void {
     const rumor = this.#held.get(id);

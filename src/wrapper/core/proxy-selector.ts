@@ -43,7 +43,8 @@ interface Epoch {
   readonly diffuses: boolean;
   /**
    * Maps each peer that passes rumors to this node to the proxy that gets those rumors next. This node's id maps to the
-   * proxy for its own rumors. A full map takes no further peers, so that they cannot displace that entry.
+   * proxy for its own rumors. At `MAX_REMEMBERED` entries, further peers are not added. Evicting old entries instead
+   * would let peers force this node to change the proxy for its own rumors.
    */
   readonly successors: Map<PeerId, PeerId>;
 }
@@ -70,7 +71,7 @@ export class ProxySelector<Body> {
     return config.pass === 'stem' || random.below(2) === 1;
   }
 
-  /** Whether any peer could be the proxy for an own rumor. */
+  /** Whether any peer could be the proxy for a rumor that this node writes. */
   get hasAny(): boolean {
     return this.#candidates().length > 0;
   }

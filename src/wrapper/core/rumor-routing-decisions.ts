@@ -19,7 +19,8 @@ type In<Body, T extends Input<Body>['type']> = Extract<Input<Body>, { type: T }>
 
 /**
  * How to forward a received rumor. `delayMs` is the wait before it is forwarded. `leastReach` is a lower bound on its
- * remaining hops: with 1, it is forwarded even if it arrived without hops left.
+ * remaining hops: with 1, it is forwarded even if it arrived without hops left. That is used for a rumor that this node
+ * was holding as a proxy, since this node's subscribers may have no other source for it.
  */
 export interface Relaying {
   readonly delayMs: number;
@@ -57,9 +58,9 @@ export class RumorRoutingDecisions<Body> {
     // no other source for the rumor.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
-    // Delay by at least 1 ms, so that peers cannot tell a forwarded rumor from this node's own. The exchange first
-    // announces a delayed rumor by its id, as it does this node's own rumors under `pass`, but would push an undelayed
-    // one in full.
+    // With proxy passing on, peers must not be able to tell a forwarded rumor from one that this node wrote. So the
+    // forwarding delay is at least 1 ms. The exchange then first announces the rumor by its id, as it does this node's
+    // own rumors, whereas it would send an undelayed rumor in full at once.
     return { delayMs: Math.max(1, leaveMs(random)), leastReach };
   }
 
@@ -72,8 +73,8 @@ export class RumorRoutingDecisions<Body> {
     // With 0 hops, send nothing. Urbit's /lib/gossip decrements the hops before it checks for 0, and crashes.
     if (config.hops === 0 || most === 0)
       return this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    // With `pass: 'stem'`, all rumors start with the hops given in code, so that a user's own setting does not identify
-    // the author: test/rules.md#same-start.
+    // With `pass: 'stem'`, every user's rumors start with the `hops` that the app passed to `withGossip`. A user's
+    // personal hop limit would show in the rumor, and could identify its author: test/rules.md#same-start.
     const hops = Math.min(most, config.pass === 'stem' ? given.hops : config.hops) - 1;
     if (config.pass === false)
       this.#context.emit({ type: 'Publish', id, hops, body, from: our, had: true, isHidden: false });
@@ -97,14 +98,16 @@ export class RumorRoutingDecisions<Body> {
     this.#passing.proxies.responded(from);
     this.#passing.publishedCopyReceived(id, from, hops);
     if (verdict.type !== 'unknown') return;
-    // With `pass`, the disk must not name the sender. This node's own id stands for a sender that is not known.
+    // This rumor is about to be saved for a later version of the app. With proxy passing on, the saved copy must not
+    // say which peer sent it, since that could reveal its author. This node's own id is saved instead, and means
+    // "unknown".
     const { config, our } = this.#context;
     this.#addToQuarantine(id, config.pass === false ? from : our, bytes, body);
   }
 
   /**
-   * Handles a request to be a rumor's proxy: test/rules.md#w19 and #loops. The reply does not reveal whether this node
-   * had seen the rumor.
+   * Handles a peer's request that this node be a rumor's proxy (test/rules.md#w19, test/rules.md#loops). The reply does
+   * not reveal whether this node had seen the rumor.
    */
   poked({ id, from, hops: onWire, seen, verdict, bytes, body }: In<Body, 'RumorPoked'>): void {
     const { config, maxHops } = this.#context;

@@ -6,7 +6,10 @@ export function innerBowl(bowl: Bowl): Bowl {
   return { ...bowl, saved: new InnerSaved(bowl.saved) };
 }
 
-/** The values that the wrapped agent saved. Iterating copies them; single reads do not. */
+/**
+ * A read-only view of the agent's saved values that hides those which `withGossip` saves for itself. Iterating builds a
+ * filtered copy, whereas reading one key copies nothing.
+ */
 class InnerSaved implements ReadonlyMap<string, unknown> {
   readonly #all: ReadonlyMap<string, unknown>;
 

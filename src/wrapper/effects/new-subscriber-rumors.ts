@@ -23,7 +23,10 @@ export class NewSubscriberRumors {
   readonly #bowl: Bowl;
   #bytes = 0;
   #dropped = 0;
-  /** The error of the first rumor that could not be sent to the new subscriber. */
+  /**
+   * The first error, such as an oversized payload, that made this node drop one of the rumors which `onWatch` returned
+   * for the new subscriber.
+   */
   #error: HearsayError | undefined;
 
   constructor(to: PeerId, bowl: Bowl) {

@@ -25,7 +25,7 @@ export interface StaticSettings {
   readonly maxHops: number;
   /** The config given in code, before changes at run time. */
   readonly given: GossipConfig;
-  /** The least `hops` with which `pass` may be on. */
+  /** The lowest hop limit with which proxy passing (`pass`) may be turned on. */
   readonly hopsToPass: number;
   readonly pinConfig: boolean;
   /** The wrapped object's methods receive the verified author of each call (option `by`), so `pass` has to stay off. */
@@ -36,8 +36,8 @@ export interface StaticSettings {
  * Validates the wrapped agent's effects, and sorts them into effects for the host and inputs for the gossip core.
  * @param current the config in effect, which the effects may change
  * @param serving the peer that is subscribing, if the effects come from the agent's `onWatch` for that peer
- * @throws HearsayError `HEARSAY_BAD_EFFECT` for a reserved name that the agent may not use, `HEARSAY_BAD_CONFIG`, and
- *   the errors of `marks.encode`
+ * @throws HearsayError `HEARSAY_BAD_EFFECT` for a wire, key or path that `withGossip` reserves for itself,
+ *   `HEARSAY_BAD_CONFIG`, and the errors of `marks.encode`
  */
 export function routeEffects(
   effects: readonly Effect[],
@@ -160,7 +160,10 @@ function ownBody(
   return { id: rumorId(bowl.agent, mark, payload), body: { shown: { mark, data }, bytes } };
 }
 
-/** The wires, keys and paths in which an effect could use a reserved name. */
+/**
+ * Lists the wires, keys of saved values and paths that an effect names, so that the caller can check that `withGossip`
+ * does not reserve any of them for itself.
+ */
 function namesIn(effect: Exclude<Effect, FactEffect>): readonly string[] {
   if ('wire' in effect) return [effect.wire];
   if ('key' in effect) return [effect.key];

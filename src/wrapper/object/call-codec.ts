@@ -1,9 +1,11 @@
 /**
- * A call of a shared method: its payload on the wire, and its position in the total order of calls.
+ * A call of a replicated method of an object under `withGossip`: its payload on the wire, and its position in the total
+ * order of calls.
  *
  * A call travels as a rumor whose mark is the method's name. Its payload is the map `{ count, nonce, data }`. The
- * caller signs it, as for a mark declared `signed`, unless proxy passing (`pass`) is on to hide the author. `count` is
- * a Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
+ * caller signs it, as for a mark declared `signed`, unless proxy passing (`pass`) is on to hide the author. `data` is
+ * the method's argument, and `nonce` gives otherwise equal calls different rumor ids. Calls are ordered by `count`, a
+ * Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
  */
 import type { Bowl, Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
@@ -21,7 +23,7 @@ export interface CallPosition {
   readonly id: string;
 }
 
-/** A call of a shared method, as the object's call log stores it. */
+/** A call of one of the object's replicated methods, in the form in which the object's call log stores it. */
 export interface Call {
   readonly count: number;
   readonly id: RumorId;
@@ -46,7 +48,10 @@ export interface Call {
 export interface CallMessage {
   readonly count: number;
   readonly payload: Uint8Array;
-  /** The decoded argument of the method call. The app sees it when it observes the published and received rumors. */
+  /**
+   * The decoded argument of the method call. The app's streams of published and received rumors show it as the rumor's
+   * data.
+   */
   readonly data?: unknown;
 }
 

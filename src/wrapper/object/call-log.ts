@@ -36,8 +36,8 @@ export interface Snapshot {
  */
 export interface SnapshotTip extends Omit<Snapshot, 'tip' | 'version'> {
   /**
-   * The ids of the calls that this newer copy of the object's state includes, and the snapshot does not. They are
-   * joined by commas, since one string decodes faster than a hundred.
+   * The ids of the method calls that were applied to the object between its snapshot and this later copy of its state.
+   * They are joined by commas, since one string decodes faster than a hundred.
    */
   readonly ids: string;
 }

@@ -1,7 +1,7 @@
 /**
- * Turns any object into an agent, by operation-based replication. A poke is a call of a shared method, which the agent
- * applies, logs and publishes. The agent knows nothing of its peers: it publishes and receives like any agent under
- * `withGossip`.
+ * Turns any object into an agent, by operation-based replication. A poke is a call of one of the methods listed in the
+ * option `methods`, which the agent applies, logs and publishes. The agent knows nothing of its peers: it publishes and
+ * receives like any agent under `withGossip`.
  */
 import { fact, wait } from '../../base/agent.ts';
 import type { Agent, Bowl, Effect, MarkedData, Sign, WrappedObject } from '../../base/agent.ts';
@@ -20,12 +20,15 @@ import { failure, RollbackReplayObject } from './rollback-replay-object.ts';
 import { andThen, attempt } from './maybe-promise.ts';
 import type { MaybePromise } from './maybe-promise.ts';
 
-/** The wire of the replay timer. Each out-of-order call resets it, so calls that arrive together share one replay. */
+/**
+ * The wire of the timer after which the object is rolled back and its method calls are replayed in order. Each call
+ * that arrives out of order restarts the timer, so calls that arrive together share one replay.
+ */
 const REPLAY_WIRE = '/object/replay';
 
 /**
  * Builds the agent that replicates a wrapped object.
- * @returns the agent, the codec of the object's method calls, and a description of the shared methods, from which
+ * @returns the agent, the codec of the object's method calls, and a description of the replicated methods, from which
  *   `node.run` builds the functions of `app.call`
  */
 export function objectAgent(target: CheckedObject): {
@@ -74,8 +77,8 @@ class ObjectRun {
   readonly #codec: CallCodec;
   readonly #log: CallLog;
   /**
-   * The last call that was applied to the object. If its event fails, the call is missing from the call log, and
-   * {@link undo} rolls it back.
+   * The last method call that was applied to the object. If the agent's event that applied it fails, the host drops the
+   * effect that would have logged the call, so {@link undo} has to roll it back.
    */
   #latest: Call | undefined;
 
@@ -99,7 +102,8 @@ class ObjectRun {
     const call: Call = { count, id, method, payload, ...(isSigned && { by: bowl.our }), ...audience };
     const logged = this.#append(call, bowl);
     const published = fact([SOURCE_PATH], method, { count, payload, data } satisfies CallMessage);
-    // Replay first if needed, so that the method runs on the state that it will see at other nodes.
+    // If earlier calls were applied out of order, first replay them in order, so that this call runs on the same state
+    // here as at other nodes.
     return andThen(this.replica.isOutOfOrder ? this.replica.replay(bowl) : [], (replayed) =>
       andThen(this.#applyOwn(call, bowl), () => [...replayed, ...logged, published, ...this.#timer()]),
     );
@@ -113,24 +117,27 @@ class ObjectRun {
     if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
     const { id, mark: method, by } = sign;
     const { count, payload } = sign.data as CallMessage;
-    // Decide whether this call may later be sent to new subscribers. It may not if it has no hops left according to the
-    // seen-set, or if an earlier version of the app could not read it and set it aside (`replayed`). If the seen-set
-    // lacks the call, this node is holding it for proxy passing, so it still has all its hops and may be sent.
+    // Decide whether this call may later be sent to new subscribers. It may not if the seen-set says that its rumor has
+    // no hops left. Nor may it if `replayed` is set, which marks a call that an earlier version of the app could not
+    // read and saved for later. A call that is missing from the seen-set is being held here for proxy passing, so it
+    // still has all its hops and may be sent.
     const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
     const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
     if (this.#log.has(call)) return [];
     const effects = [...this.#append(call, bowl)];
     const applied = attempt(
       () => this.#apply(call),
-      // For a call out of order, report no failure yet: the coming replay runs it in its proper position.
+      // Do not report that the method threw if calls were applied out of order. They will be replayed in order, and the
+      // method may succeed then.
       (error) => void (this.replica.isOutOfOrder || effects.push(failure('call-failed', error))),
     );
     return andThen(applied, () => [...effects, ...this.#timer()]);
   }
 
   /**
-   * Returns the logged calls to send to a new subscriber: every call that has hops left at this node. The node's own
-   * calls get no special treatment, which would reveal which of the unsigned calls it made.
+   * Returns the logged calls to send to a new subscriber: every call that has hops left at this node. The same rule
+   * applies to this node's own calls: sending them regardless would reveal their author, whom proxy passing is meant to
+   * hide.
    *
    * A signed call is sent even without hops left in two cases: if the subscriber is another device of this node's user
    * or of the call's author, and if another device of this node's user made the call, since that device would send it
@@ -152,7 +159,10 @@ class ObjectRun {
     return this.replica.isReplayDue ? this.replica.replay(bowl) : [];
   }
 
-  /** Rolls back the call that a failed event applied to the object, if there was one. */
+  /**
+   * Called after one of the agent's events has failed, so that the host dropped its effects. If that event had applied
+   * a method call to the object, the call was never logged, and this rolls it back.
+   */
   undo(bowl: Bowl): MaybePromise<readonly Effect[]> {
     const latest = this.#latest;
     this.#latest = undefined;

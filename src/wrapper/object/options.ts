@@ -28,7 +28,7 @@ export type Calls<M> = {
  * snapshot never leaves the node.
  */
 export interface SnapshotOptions<State = unknown> {
-  /** Returns all shared state of the object, as plain data. */
+  /** Returns, as plain data, all of the object's state that its replicated methods read or change. */
   save(): State;
   /**
    * Gives the object the state that `save` returned. hearsay calls the option `reset` just before, so the object is in
@@ -85,7 +85,7 @@ export interface CheckedObject {
 }
 
 /**
- * Validates the options of `withGossip` for an object, and captures the object's shared methods.
+ * Validates the options of `withGossip` for an object, and keeps references to the methods that are to be replicated.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function targetOf(object: object, given: unknown, rules: ObjectRules): CheckedObject {

@@ -26,8 +26,9 @@ export const SNAPSHOT_EVERY = 1_000;
  */
 export const SNAPSHOT_LAG = 100;
 /**
- * When the agent starts, a snapshot is already due after this many calls, which is fewer than usual. The start replays
- * those calls anyway, and the snapshot spares the next start that work (our choice).
+ * When the agent starts, it snapshots the object if the new snapshot would cover at least this many more method calls
+ * than the previous one (our choice). The threshold is lower than for a running agent (`SNAPSHOT_EVERY`), because the
+ * start replays those calls anyway, and the snapshot spares the next start that work.
  */
 const SNAPSHOT_AT_START = 100;
 /**
@@ -81,7 +82,8 @@ export interface ReplicaLog<Call> {
   unpacked(): readonly Call[];
   /**
    * Saves a copy of the object's state that is newer than the stored snapshot, to shorten the replay at the next start.
-   * A call log that implements this must also implement `besides`, which lists the calls that such a copy lacks.
+   * A call log that implements this must also implement `besides`, which lists the calls that remain to be replayed
+   * after loading that copy.
    */
   addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
@@ -135,8 +137,9 @@ export class RollbackReplayObject<Call extends OrderedCall> {
    */
   #takesSnapshots: boolean;
   /**
-   * True from the agent's start until the object is first rolled back for a replay of its method calls. Only that first
-   * replay may take a shortcut, by loading a saved copy of the object's state that is newer than the snapshot.
+   * True from the agent's start until the object is first rolled back for a replay of its method calls. A second, newer
+   * copy of the object's state may be stored beside its snapshot to speed up the start, and only this first replay may
+   * begin from that copy.
    */
   #isStart = true;
   /**
@@ -158,7 +161,10 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     return this.#isOutOfOrder;
   }
 
-  /** Whether {@link replay} has work to do: to reorder calls, or to take a snapshot. */
+  /**
+   * Whether the object must be rolled back and its logged method calls applied again ({@link replay}), either because
+   * some were applied out of order, or because a snapshot is due, which is taken during a replay.
+   */
   get isReplayDue(): boolean {
     return this.#isOutOfOrder || (this.#takesSnapshots && this.#sinceSnapshot >= SNAPSHOT_EVERY + SNAPSHOT_LAG);
   }
@@ -168,13 +174,20 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     return this.#epoch;
   }
 
-  /** Whether only {@link replay} can apply this call: it sorts before applied calls, or was already applied. */
+  /**
+   * Whether this method call must not simply be applied to the object's current state, and is left to {@link replay}.
+   * That is so if the call was already applied. For an object that can be rolled back, it is also so if the call sorts
+   * before an applied one, or if other calls are already out of order.
+   */
   needsReplayFor(call: Call): boolean {
     if (this.#target.reset === undefined) return this.#applied.has(call.key ?? call.id);
     return this.#isOutOfOrder || (this.#last !== undefined && byOrder(call, this.#last) <= 0);
   }
 
-  /** Applies a new call, in order or not. Throws, or rejects, as the method does. */
+  /**
+   * Applies a new method call to the object at once. If it sorts before a call that was already applied, the object is
+   * marked as needing a rollback and replay. Throws, or rejects, if the method does.
+   */
   apply(call: Call): MaybePromise {
     this.#witness(call);
     this.#sinceSnapshot += 1;
@@ -184,8 +197,8 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   /**
-   * Brings the object to the state that its call log defines. An object without the option `reset` cannot be rolled
-   * back, so it only gets the calls that it is missing.
+   * Rolls the object back, and applies its logged method calls in their total order. If the app gave no `reset`
+   * function to restore the object's initial state, there is no rollback, and only the calls not applied yet are run.
    * @returns effects that save a snapshot if one is due, and report failures
    */
   replay(bowl: Bowl): MaybePromise<readonly Effect[]> {
@@ -193,7 +206,8 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     const epoch = (this.#epoch = {});
     const effects: Effect[] = [];
     const failures: unknown[] = [];
-    // Mark the object as out of order until the replay completes. If `reset` throws, the next call then replays again.
+    // Mark the object as needing a replay until this one completes. If the app's `reset` function throws during the
+    // rollback, the next method call then causes another attempt.
     this.#isOutOfOrder = this.#target.reset !== undefined;
     return andThen(this.#rewind(effects), ({ calls, from, skipped = [] }) => {
       for (const call of calls) this.#witness(call);
@@ -274,8 +288,9 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   /**
    * Saves a copy of the object's current state beside its older snapshot, so that the next start has fewer method calls
    * to replay.
-   * @param skipped the ids of the calls after the snapshot that were already in the state from which this replay began
-   * @param calls the calls that this replay applied after the snapshot
+   * @param skipped if the object was just restored from an earlier such copy, the ids of the calls that this earlier
+   *   copy added to the snapshot
+   * @param calls the other calls that were applied to the object since the snapshot
    */
   #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
     if (this.#log.addTip === undefined || calls.length < TIP_AFTER || snapshot.state.length > MAX_TIP_BYTES) return;
@@ -297,7 +312,10 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     }
   }
 
-  /** The index of the call after which to take a snapshot; -1 if none is due. */
+  /**
+   * Chooses the point in a replay at which to snapshot the object's state.
+   * @returns the index in `calls` of the last method call that the snapshot will cover; -1 if no snapshot is due
+   */
   #cutOf(calls: readonly Call[], from: Rewound<Call>['from']): number {
     if (!this.#takesSnapshots) return -1;
     const lagging = calls.length - SNAPSHOT_LAG - 1;
@@ -305,7 +323,7 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     if (outdated === undefined)
       return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
     // The old snapshot could not be used, and is being replaced. The new one must cover at least the same calls: the
-    // call log has already archived them, and a replay that starts from a snapshot never reads archived calls.
+    // call log has moved those into separate saved values, which a replay that starts from a snapshot never reads.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);
   }
@@ -329,7 +347,8 @@ export class RollbackReplayObject<Call extends OrderedCall> {
 
   /**
    * Identifies the code that computes the object's state, so that a snapshot made by other code is ignored. It includes
-   * the names of the shared methods: a replay skips calls of any other method, so a different set gives another state.
+   * the names of the replicated methods: a replay skips calls of any other method, so a different set gives another
+   * state.
    */
   get #version(): string {
     const { snapshot, methods } = this.#target;

@@ -31,9 +31,9 @@ export interface ReceivedRumor extends ReadRumor {
    */
   readonly had: boolean;
   /**
-   * Set only if the rumor was not a duplicate when it arrived. It is a token that the agent's wrapper replaces at every
-   * event that might add the rumor to the seen-set. If the wrapper still has this token when it delivers the rumor, it
-   * skips a second lookup in the seen-set.
+   * Set only if the rumor was not a duplicate when it arrived. The object works like the version number that the
+   * seen-set had then: `GossipRun` replaces its own reference at every event that might add the rumor to the seen-set.
+   * If both are still the same object when the rumor is delivered, a second lookup in the seen-set is skipped.
    */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
@@ -58,8 +58,9 @@ export class RumorValidator {
 
   /**
    * Validates a rumor inside a frame, which is overwritten after this call.
-   * @param newSince `undefined` if the rumor is a duplicate. Otherwise an opaque token that is copied into the result,
-   *   by which the caller can tell on delivery whether it has to look the rumor up in the seen-set again
+   * @param newSince `undefined` if the rumor is a duplicate. Otherwise an object that stands for the current version of
+   *   the seen-set. It is copied into the result, so that the caller can skip a second lookup on delivery if the
+   *   version is still the same
    */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,

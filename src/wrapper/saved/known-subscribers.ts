@@ -5,7 +5,8 @@ import type { PeerId } from '../../base/ids.ts';
 import { SUBSCRIBER_KEYS } from './reserved-wires-and-keys.ts';
 
 /**
- * The most subscribers that are remembered (our choice). It equals the number of pals that a node may have by default.
+ * The most past subscribers that are remembered, so that `onWatch` can tell a returning one from a new one (our
+ * choice). It equals the number of pals that a node may have by default.
  */
 export const MAX_KNOWN_SUBSCRIBERS = 10_000;
 
@@ -14,8 +15,9 @@ export function hasSubscribed({ saved }: Bowl, peer: PeerId): boolean {
 }
 
 /**
- * Records on disk that a peer has subscribed. If `MAX_KNOWN_SUBSCRIBERS` are already recorded, a peer that is not a pal
- * is evicted first, and only a pal may evict another pal.
+ * Records on disk that a peer has subscribed, so that `onWatch` can later be told that it is returning. If
+ * `MAX_KNOWN_SUBSCRIBERS` are already recorded, the record of a peer that is not a pal is dropped to make room. If all
+ * are pals, one is dropped only if the new subscriber is a pal, too.
  */
 export function noteSubscriber(bowl: Bowl, peer: PeerId, isPal: (peer: PeerId) => boolean): readonly Effect[] {
   if (hasSubscribed(bowl, peer)) return [];
