@@ -340,7 +340,7 @@ export class NetworkLayer {
     this.#addresses.close();
   }
 
-  /** Dials a peer that our user named, as {@link connectPeer} does. */
+  /** Dials a peer at addresses that our user gave, and resolves once there is a link to it at one of them. */
   async connect(addresses: readonly string[], peer: PeerId): Promise<void> {
     await connectPeer(this.#links, peer, addresses);
     // The address that worked is now first in the address book. Its host and private network become trusted for dials,
@@ -566,8 +566,9 @@ export class NetworkLayer {
         this.#driver.dispatch({ type: 'Linked', peer, address, isRelayed });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
-          // This node's watches on the peer's agents must follow the pals agent's hello, which has been sent by now. If
-          // another link has replaced this one meanwhile, stop: the watches are sent after the hello on that link.
+          // This node's watches on the peer's agents must follow the pals agent's `hello`, which tells the peer whether
+          // this node has added it as a pal, and which has been sent by now. If another link has replaced this one
+          // meanwhile, stop: the watches are sent after the hello on that link.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);

@@ -18,7 +18,7 @@ export type NodeEvent =
    * now dial it at `addresses`.
    */
   | { readonly type: 'addresses'; readonly addresses: readonly string[] }
-  /** The peer is at a bootstrap address. Follows its `link-up`. */
+  /** This node has reached the peer at one of its configured bootstrap addresses. The peer's `link-up` comes first. */
   | { readonly type: 'bootstrapped'; readonly peer: PeerId; readonly address: string }
   /** We ignore this part of an address that our user named, such as the `/p2p/…` of a multiaddr. */
   | { readonly type: 'address-part-ignored'; readonly address: string; readonly part: string }
@@ -37,9 +37,10 @@ export type NodeEvent =
   /** The peer added us, dropped us, or came back without its data. */
   | { readonly type: 'pal-added' | 'pal-dropped' | 'pal-reset'; readonly peer: PeerId }
   /**
-   * A topic gained or lost a neighbour. Reasons for a loss: `displaced` (this node gave its slot to another peer),
-   * `evicted` (it gave this node's slot away), `left` (it left the topic), `lost` (its link failed), `leaving` (this
-   * node left the topic), and `dismissed` (most of what it sent was useless).
+   * A topic gained or lost a neighbour. Reasons for a loss: `displaced` (this node dropped it from its active view to
+   * make room for another peer), `evicted` (it dropped this node in the same way), `left` (it left the topic), `lost`
+   * (its link failed), `leaving` (this node left the topic), and `dismissed` (it mostly sent rumors that fail the app's
+   * schema, or repeated itself).
    */
   | { readonly type: 'neighbor-up'; readonly topic: string; readonly peer: PeerId }
   | { readonly type: 'neighbor-down'; readonly topic: string; readonly peer: PeerId; readonly reason: DownReason }
@@ -50,7 +51,7 @@ export type NodeEvent =
   | { readonly type: 'ignored'; readonly peer: PeerId; readonly reason: string; readonly count: number }
   /** Rumors that a pal missed while offline were dropped before it got them. */
   | { readonly type: 'dropped'; readonly peer: PeerId; readonly reason: string; readonly count: number }
-  /** The `hearsay` command cannot reach this node. */
+  /** The node could not open its control socket, so the `hearsay` command cannot reach it. */
   | { readonly type: 'no-commands'; readonly error: HearsayError }
   /** An agent stopped after a disk failure. `node.run` starts it again. */
   | { readonly type: 'stopped'; readonly agent: string; readonly error: HearsayError }

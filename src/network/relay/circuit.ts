@@ -103,7 +103,9 @@ class Pipe {
     if (waitMs > 0 || this.#to.bufferedBytes > this.#maxBufferedBytes) this.#pause();
   }
 
-  /** Resumes reading if the rate limit allows it and the receiver's buffer has drained to half. */
+  /**
+   * Resumes reading if the rate limit allows it and the buffer towards the receiver has drained to half its size limit.
+   */
   resumeIfReady(): void {
     if (!this.#paused || this.#cancelPause !== undefined || this.#to.bufferedBytes > this.#maxBufferedBytes / 2) return;
     this.#paused = false;

@@ -43,8 +43,8 @@ const SECRET_TIMEOUT_MS = 5_000;
  */
 const ANSWER_TIMEOUT_MS = 2_000;
 /**
- * A circuit that ends within this time may never have completed a handshake, so it counts against the caller's address
- * range. Twice the handshake timeout.
+ * A circuit that ends within this time may never have completed a handshake, so it lowers the priority that a busy
+ * relay gives to callers from the same IP address range. The value is twice the handshake timeout.
  */
 const SHORT_CALL_MS = 10_000;
 

@@ -41,8 +41,8 @@ export class ConnectionDriver {
   /** The listeners of open relay reservations, by relay address. */
   readonly #relayListeners = new Map<string, Listening>();
   /**
-   * One check for each caller that waits, with {@link until}, for a condition on relay reservations. All run after each
-   * input of the connection manager.
+   * One function for each pending call of {@link until}, which tests whether that call may stop waiting, for example
+   * because a relay has granted this node an address. All run after each input of the connection manager.
    */
   readonly #waiting = new Set<() => void>();
   readonly #inputs: ConnectionInput[] = [];
@@ -73,7 +73,8 @@ export class ConnectionDriver {
   /** A relay answered a reservation request. `refused`: the reason, if it refused. */
   answered(peer: PeerId, refused: string | undefined): void {
     if (refused === undefined) return void this.#listenAtRelay(peer);
-    // `unreachable` means that no answer came, perhaps because the link broke. It is no refusal, so retry soon.
+    // `unreachable` means that the relay did not answer the reservation request, perhaps because the link broke. It is
+    // no refusal, so retry soon.
     this.dispatch({
       type: 'ReservationClosed',
       peer,
@@ -82,7 +83,10 @@ export class ConnectionDriver {
     });
   }
 
-  /** Waits until a condition on relay reservations holds, the driver closes, or 10 s have passed. */
+  /**
+   * Waits until `holds` returns true, the driver closes, or 10 s have passed. The node uses this to wait for a relay to
+   * grant it an address.
+   */
   until(holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
@@ -111,8 +115,9 @@ export class ConnectionDriver {
       case 'Search':
         return void this.#search(effect.target);
       case 'Found':
-        // Report the peer in the next turn: the app may be inside the call that named this address, and must get no
-        // event before that call returns.
+        // A peer has answered at an address that the app gave, such as a bootstrap address. Report that in the next
+        // turn: the app may still be inside the call that gave the address, and must get no event before that call
+        // returns.
         return void nextTurn(() => port.links.isUp(effect.peer) && port.found(effect.peer, effect.address));
       case 'End':
         return port.links.isDialled(effect.peer) ? port.links.disconnect(effect.peer, 'unneeded') : undefined;

@@ -5,10 +5,11 @@
  *   - None on private networks (our machine, our home, our company), also not through a name that leads there. The
  *     exceptions are a network on which our user named an address to listen on, to announce or to bootstrap from, or on
  *     which we reached a pal; and an address at which we reached that very peer before.
- *   - On private networks, no path: a request for it could be a command to a printer or a router there.
- *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand records
- *     that name one victim would make us flood it. On hosts that our user named, we count each port by itself, because
- *     many peers may run there.
+ *   - On private networks, no URL with a path, except hearsay's own paths for relays and LAN discovery: the HTTP
+ *     request could be a command to a printer or a router there.
+ *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand address
+ *     records that name one victim would make us flood it. On hosts that our user named, we count each port by itself,
+ *     because many peers may run there.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -56,8 +57,9 @@ export class UntrustedAddressGuard {
    */
   readonly #hosts = new Set<string>();
   /**
-   * A cache of each address's private network. Members of a topic send each other's records all the time, and
-   * classifying an address takes longer than the rest of the work on a record.
+   * A cache of the private IP network, such as a home LAN, that each address is on; `undefined` for a public address.
+   * Members of a topic send each other's address records all the time, and classifying an address takes longer than the
+   * rest of the work on a record.
    */
   readonly #known = new Map<string, PrivateNetwork | undefined>();
   /** Times of the dials in the last minute, by host, least recently dialled first. */
@@ -79,7 +81,10 @@ export class UntrustedAddressGuard {
     keepNewest(this.#hosts, MAX_HOSTS);
   }
 
-  /** Whether a stranger's address is on an allowed network, judged without resolving its name. */
+  /**
+   * Whether a stranger's address is public, or on a private IP network that this node trusts, such as that of an
+   * address which the user gave. A host name is judged as written, without a DNS lookup.
+   */
   allows(address: string): boolean {
     return this.#allowsNetwork(this.#networkOf(address));
   }

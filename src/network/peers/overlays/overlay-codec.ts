@@ -75,7 +75,10 @@ export type DecodedOverlay =
 export type CheckRecord = (record: Uint8Array) => OverlayContact | undefined;
 
 const U32 = 2 ** 32 - 1;
-/** The largest TTL that the decoder accepts. The HyParView core caps it further, at `activeWalkHops`. */
+/**
+ * The largest TTL, in hops, that the decoder accepts for a HyParView random walk. The HyParView core lowers it further,
+ * to its configured walk length (`activeWalkHops`).
+ */
 const MAX_TTL_HOPS = 255;
 const ID_BYTES = 32;
 
@@ -94,7 +97,8 @@ const message = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('Neighbor'),
     generation,
-    // An unknown priority from a newer version counts as `low`, which is granted only if there is room.
+    // A Neighbor request with an unknown priority, from a newer version, counts as `low`: it is granted only if the
+    // active view has room.
     priority: z.pipe(
       z.string(),
       z.transform((priority) => PRIORITIES.find((known) => known === priority) ?? 'low'),
@@ -144,7 +148,7 @@ export function encodeStrangers(given: StrangersMessage): Uint8Array {
 
 /**
  * Decodes a rendezvous message, but does not check its address records. Never throws.
- * @returns `undefined` for anything else, which may be from a newer version
+ * @returns `undefined` if the bytes are no known rendezvous message; they may be from a newer version
  */
 export function decodeStrangers(bytes: Uint8Array): StrangersMessage | undefined {
   const decoded = decodePayload(bytes);

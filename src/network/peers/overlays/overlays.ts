@@ -72,8 +72,8 @@ const WINDOW_MS = 10_000;
  */
 const MAX_DECLINED = 256;
 /**
- * A peer may send `limits.maxOverlayMessages` more overlay messages in each rate-limit window for every this many
- * topics that are open on this node (our choice).
+ * The rate limit on a peer's overlay messages grows with the number of topics that are open on this node: each time
+ * this many are added, it rises by `limits.maxOverlayMessages` (our choice).
  */
 const TOPICS_PER_BUDGET = 100;
 /** A peer that exceeds the rate limit on overlay messages by this factor is disconnected (our choice). */
@@ -271,7 +271,10 @@ export class Overlays implements LocalSource {
     if (message !== undefined) running.overlay.received(peer, message);
   }
 
-  /** A link is up, and the pals agent has sent its hello on it. */
+  /**
+   * Tells all overlays and the rendezvous of a new link. Called after the pals agent has sent the friend graph's
+   * `hello` on that link.
+   */
   linkUp(peer: PeerId): void {
     for (const { overlay } of this.#running.values()) overlay.linkUp(peer);
     this.#rendezvous.linkUp();

@@ -1,7 +1,7 @@
 /**
  * Rendezvous for open topics: finds members through bootstrap nodes and pals, which need not be in any of the topics. A
- * seeker sends them a Seek, and they answer with Strangers messages that introduce other seekers. This node plays both
- * roles. I/O adapter.
+ * node that looks for members sends them a Seek, and they answer with Strangers messages that introduce other such
+ * nodes. This node both asks and answers. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -15,7 +15,9 @@ import type { OverlayContact } from '../../hyparview/messages.ts';
 
 export interface RendezvousPort {
   readonly clock: Clock;
-  /** Whether this node has an open topic for which it wants introductions. */
+  /**
+   * Whether this node wants to be introduced to other peers, in order to find members of a public topic that it runs.
+   */
   isSeeking(): boolean;
   /** Peers with a link that may know others: bootstrap nodes and pals. */
   hosts(): readonly PeerId[];
@@ -38,8 +40,8 @@ export interface RendezvousPort {
  */
 const SEEK_AFTER_MS = 1_000;
 /**
- * The most introduced peers that wait to be probed for shared topics (our choice). One introduction names up to eight
- * peers, so this has room for eight introductions at once.
+ * The most introduced peers that wait to be asked to become neighbours in this node's topics (our choice). One
+ * introduction names up to eight peers, so this has room for eight introductions at once.
  */
 const MAX_WAITING = 64;
 /**
@@ -94,7 +96,8 @@ export class Rendezvous {
   }
 
   /**
-   * Handles a peer's request for introductions (Seek): registers it as a seeker, and acknowledges with an empty list.
+   * Handles a peer's request for introductions (Seek): adds it to the peers that this node introduces to each other,
+   * and acknowledges with an empty list of introductions.
    */
   sought(peer: PeerId): void {
     const { isTarget, recordOf, send } = this.#port;

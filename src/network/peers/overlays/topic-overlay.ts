@@ -83,9 +83,9 @@ export class TopicOverlay {
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
    * The latest peers that declined a Join or Neighbor request because they do not know the topic. These outsiders must
-   * not learn whether this node has neighbours, so it asks them again in the same way with and without any. Otherwise
-   * an outsider could introduce some peer X, see that this node then stops asking, and conclude that X is a member of
-   * the topic.
+   * not learn whether this node has neighbours, so it does not switch to sending them a Join when its active view is
+   * empty. Otherwise an outsider could introduce some peer X, see that the Joins then stop, and conclude that X is a
+   * member of the topic.
    */
   readonly #outside = new Set<PeerId>();
   /**
@@ -95,8 +95,8 @@ export class TopicOverlay {
   readonly #lost = new Set<PeerId>();
   readonly #inputs: OverlayInput[] = [];
   /**
-   * The peers that became neighbours for the first time during the current HyParView step, if the topic is private.
-   * Afterwards each is sent the contacts of known members that are not neighbours.
+   * The peers that became neighbours for the first time during the current HyParView step, if the topic's name is a
+   * secret, as in a group. Afterwards each is sent the contacts of known members that are not neighbours.
    */
   readonly #newcomers: PeerId[] = [];
   #stepping = false;
@@ -127,13 +127,13 @@ export class TopicOverlay {
     this.#step({ type: 'MessageReceived', from, message });
   }
 
-  /** Records that the peer declined a request because it does not know the topic. */
+  /** Records that the peer declined a Join or Neighbor request because it does not know the topic. */
   declined(from: PeerId): void {
     this.#outside.add(from);
     keepNewest(this.#outside, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
   }
 
-  /** Replaces a neighbour that sends mostly useless messages. */
+  /** Replaces a neighbour that mostly sends rumors which fail the app's schema, or repeats itself. */
   dismiss(peer: PeerId): void {
     this.#step({ type: 'Dismissed', peer });
   }
@@ -183,8 +183,8 @@ export class TopicOverlay {
   }
 
   linkDown(peer: PeerId): void {
-    // `LinkLost` cancels HyParView's pending request to the peer, so a dial in progress must not send that request
-    // later.
+    // When HyParView learns of the lost link, it cancels its pending Join or Neighbor request to the peer, so a dial in
+    // progress must not send that request later.
     this.#forget(peer);
     this.#step({ type: 'LinkLost', peer });
   }
@@ -233,8 +233,8 @@ export class TopicOverlay {
     const { peer } = contact;
     this.#used.add(peer);
     if (this.#port.send(peer, message)) return;
-    // HyParView may time out and send the peer a newer request before this dial ends. The result of this dial must then
-    // not be applied to that newer request.
+    // HyParView may time out and send the peer a newer Join or Neighbor request before this dial ends. The result of
+    // this dial must then not be applied to that newer request.
     const ended = (act: () => void): void => {
       if (this.#dials.get(peer) !== message) return this.#port.released(peer);
       this.#dials.delete(peer);
@@ -306,8 +306,8 @@ export class TopicOverlay {
   }
 
   /**
-   * Starts a Join through linked bootstrap nodes and pals, and through entries of the topic's address book. The former
-   * fill at most half of the list of candidates.
+   * Gives HyParView a list of peers through which to join the overlay. Linked bootstrap nodes and pals fill at most
+   * half of the list's maximum length, and the rest are members from the topic's address book.
    */
   #join(): void {
     const { random } = this.#port;

@@ -72,7 +72,7 @@ export class TopicNames {
     return name;
   }
 
-  /** Resolves a peer's name for a topic. @returns `undefined` if the topic is not open here */
+  /** Finds the topic for a blinded name (keyed hash) that the peer sent; `undefined` if that topic is not open here. */
   read(peer: PeerId, name: string): string | undefined {
     const { theirs, topics } = this.#between(peer);
     const known = topics.get(name);
@@ -90,7 +90,7 @@ export class TopicNames {
     return undefined;
   }
 
-  /** Drops the cached names of a peer whose link is down. */
+  /** Drops the blinded topic names (keyed hashes) that are cached for a peer whose link is down. */
   forget(peer: PeerId): void {
     this.#names.delete(peer);
   }

@@ -43,7 +43,10 @@ export class BulkTransfers {
     return this.#links.congested(peer);
   }
 
-  /** Sends encrypted data under the transfer number that the peer's request named. */
+  /**
+   * Sends a large response, such as a file chunk, that the caller has already encrypted. `number` is the id that the
+   * peer chose for this transfer in its request.
+   */
   send(to: PeerId, number: number, form: number, parts: readonly Uint8Array[]): void {
     const label = new Uint8Array(FORM_AT + 1);
     new DataView(label.buffer).setUint32(0, number);

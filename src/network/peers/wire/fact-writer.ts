@@ -7,7 +7,7 @@ import { encodeMessage, factHead, rumorsHead } from './messages.ts';
 export interface LinkSender {
   /** Sends `bytes` followed by `rest` as one message. @returns `false` if there is no link */
   send(peer: PeerId, bytes: Uint8Array, rest?: Uint8Array): boolean;
-  /** Whether the link's send buffer is above its bound. Then nothing that can wait is sent. */
+  /** Backpressure: whether the link's send buffer holds more bytes than its limit, so that senders must pause. */
   congested(peer: PeerId): boolean;
 }
 

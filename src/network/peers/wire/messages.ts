@@ -105,7 +105,10 @@ const TYPE_BYTE: Readonly<Record<NodeMessage['type'], number>> = Object.freeze(
   Object.fromEntries(TYPES.map((type, index) => [type, index + 1])) as Record<NodeMessage['type'], number>,
 );
 
-/** Encodes a message. Truncates reasons that are too long; callers check all other lengths. */
+/**
+ * Encodes a message. The text that explains a refusal or a Kick is truncated if it is too long; callers must check the
+ * lengths of all other fields.
+ */
 export function encodeMessage(message: NodeMessage): Uint8Array {
   switch (message.type) {
     case 'Watch':
@@ -154,7 +157,7 @@ export function rumorsHead(sub: number): Uint8Array {
   return head('Rumors', sub);
 }
 
-/** Decodes a message. Never throws: the caller decides what a bad message costs its sender. */
+/** Decodes a message. Never throws: the caller decides whether to disconnect the sender of a bad message. */
 export function decodeMessage(bytes: Uint8Array): Decoded {
   const reader = new MessageReader(bytes);
   const type = TYPES[reader.u8() - 1];
@@ -288,7 +291,7 @@ function text(value: string, lengthBytes: 1 | 2): Uint8Array {
   );
 }
 
-/** Truncates a reason to `MAX_REASON_BYTES`, at a character boundary. */
+/** Truncates the text that explains a refusal or a Kick to `MAX_REASON_BYTES`, at a character boundary. */
 function clip(reason: string): string {
   if (Buffer.byteLength(reason) <= MAX_REASON_BYTES) return reason;
   return Buffer.from(reason)

@@ -100,7 +100,10 @@ export class PeerOpenRequests {
     this.#last = last;
   }
 
-  /** A free number for our next watch, poke or barrier. After 2^32 - 1 comes 0. */
+  /**
+   * Returns an id for our next watch, poke or flush barrier, which no open request to this peer has. The ids count up,
+   * and after 2^32 - 1 comes 0.
+   */
   number(): number {
     do this.#last = (this.#last + 1) >>> 0;
     while (this.watches.has(this.#last) || this.pokes.has(this.#last) || this.barriers.has(this.#last));
