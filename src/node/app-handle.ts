@@ -81,7 +81,8 @@ export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends App {
    */
   publish<M extends MarkOf<S>>(mark: M, data: MarkInput<S, M>, hops?: number): Promise<void>;
   /**
-   * Changes the config. Fields that you leave out stay as they are. Resolves once the change is saved and in effect.
+   * Changes the app's gossip config, such as `hops`, `hear` and `tell`. Fields that you leave out stay as they are.
+   * Resolves once the change is saved and in effect.
    * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`
    */
   configure(change: Partial<GossipConfig>): Promise<void>;
@@ -94,7 +95,7 @@ export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends App {
   readonly received$: Observable<HeardRumor<S>>;
   /** Rumors of others that this node forwarded. */
   readonly relayed$: Observable<HeardRumor<S>>;
-  /** The config in effect. Replays the latest. */
+  /** The app's gossip config. A subscriber gets the current one at once, and then each change. */
   readonly config$: Observable<GossipConfig>;
   /**
    * Reports each step that each message takes through this node. A hot Observable, which costs nothing while nobody
@@ -163,7 +164,7 @@ export const MAX_START_EVENTS = 100;
  * no restrictions, because a group's messages reach all members.
  */
 const GROUP_CONFIG: GossipConfig = Object.freeze({ hops: 15, hear: 'anybody', tell: 'anybody', pass: false });
-/** Events that a peer can trigger with every message, and which are therefore sampled. */
+/** Events that a peer can trigger with every message, so that only the 1st, 2nd, 4th, 8th … occurrence is emitted. */
 const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'invalid-data']);
 
 /** Implements `App`, `GossipApp` and `ObjectApp`. For an agent without gossip, the rumor streams never emit. */

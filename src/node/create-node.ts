@@ -9,9 +9,9 @@ const load = /* @__PURE__ */ lazily(() => import('./node.ts'));
 /**
  * Starts a node.
  * @throws HearsayError for the options: `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_BAD_PEER_ID`; for the
- *   directory: `HEARSAY_BAD_IDENTITY`, `HEARSAY_LOCKED`, `HEARSAY_NEWER_SCHEMA`, `HEARSAY_STORE_FAILED` (a damaged
- *   database is rescued, see the event `damaged`); for your own `store`: `HEARSAY_STORE_DAMAGED`; for the network:
- *   `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
+ *   directory: `HEARSAY_BAD_IDENTITY`, `HEARSAY_LOCKED`, `HEARSAY_NEWER_SCHEMA`, `HEARSAY_STORE_FAILED` (if the
+ *   database is only damaged, the node starts without the unreadable data, and emits the event `damaged`); for your own
+ *   `store`: `HEARSAY_STORE_DAMAGED`; for the network: `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
  */
 export async function createNode(given: NodeOptions): Promise<HearsayNode> {
   const options = withOwnBackup(given);

@@ -12,8 +12,8 @@ import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { RunningApp } from './app-handle.ts';
 
 /**
- * Maintains links to the member who admitted this device and to the inviter, and joins the overlay through them
- * whenever a link comes up.
+ * Maintains links to the member who admitted this device to a group and, if that is somebody else, to the member who
+ * made the invite link. Joins the group's overlay through them whenever a link comes up.
  * @param app the handle of a group's broadcast. The links are maintained until it closes
  */
 export function linkAsGuest(

@@ -78,7 +78,10 @@ export function logApp(given: Logger, clock: Clock, app: LoggedApp): void {
   }
 }
 
-/** Rate-limits a logger by text. The next line with the same text reports how many were skipped. */
+/**
+ * Wraps a logger so that lines with the same text share a rate limit. After some were skipped, the next line that is
+ * logged with that text says how many.
+ */
 function bounded(logger: Logger, clock: Clock): Logger {
   const kinds = new Map<string, { readonly lines: TokenBucket; skipped: number }>();
   const write = (level: Level) => (fields: LogFields, text: string) => {

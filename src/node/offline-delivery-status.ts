@@ -7,15 +7,17 @@ import type { Reach } from '../network/peers/addresses/reachability.ts';
 /** Says who can reach a node, and what its friends receive while it is offline. */
 export interface NodeReach extends Reach {
   /**
-   * The names of the running apps that keepers do not cover, sorted. Their messages reach a friend only while a peer
-   * that has them and may forward them is online, too. Absent if there is no such app.
+   * The names of the running apps whose messages no keeper stores, because the apps run outside a group. Sorted. Their
+   * messages reach a friend only while a peer that has them and may forward them is online, too. Absent if there is no
+   * such app.
    */
   readonly uncovered?: readonly string[];
 }
 
 /**
  * Adds to a node's reachability what its friends receive while it is offline.
- * @param ofGroups the text about offline delivery in the open groups
+ * @param ofGroups a text for the user that says whether messages in the open groups reach friends while this node is
+ *   offline
  */
 export function withOffline(reach: Reach, ofGroups: string | undefined, apps: readonly string[]): NodeReach {
   if (apps.length === 0) return ofGroups === undefined ? reach : { ...reach, offline: ofGroups };

@@ -120,8 +120,8 @@ export interface NodeOptions {
   /** Any `abstract-level` database, used instead of `<dir>/db`. It stays open when the node closes. */
   readonly store?: LevelDatabase;
   /**
-   * With `process`, commits survive a killed process. With `power` each group of commits is synced, so they survive a
-   * power cut too.
+   * With `process`, saved data survive a killed process. With `power`, each batch of writes is also synced to the disk,
+   * so the data survive a power cut too.
    * @defaultValue process
    */
   readonly durability?: 'process' | 'power';
@@ -219,8 +219,9 @@ const DURABILITIES: ReadonlySet<unknown> = new Set([undefined, 'process', 'power
 const CARRIES: ReadonlySet<unknown> = new Set(['pals', 'anybody', false]);
 const NEARBIES: ReadonlySet<unknown> = new Set(['pals', false]);
 /**
- * The valid ranges of `overlay`. With an active view of one, an overlay cannot be connected, and a node asks at most 16
- * peers at a time to be its neighbours. The bounds of the interval are our choice.
+ * The valid ranges of the HyParView settings in the option `overlay`. The active view holds at least 2 peers, or the
+ * overlay could not be connected, and at most 16, because a node asks no more than that at a time to be its neighbours.
+ * The bounds of the shuffle interval are our choice.
  */
 const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> = new Map([
   ['activeViewSize', [2, 16]],

@@ -17,7 +17,8 @@ export class ShutdownDrain {
   readonly #nudge: (peer: PeerId) => void;
 
   /**
-   * Sets up the waits, each of which lasts `timeoutMs` at most.
+   * Creates the helper by which a closing node or topic waits for queued events and for acknowledgements from peers.
+   * Each such wait lasts `timeoutMs` at most.
    * @param nudge asks a peer to acknowledge at once what it has received
    */
   constructor(host: Host, clock: Clock, timeoutMs: number, nudge: (peer: PeerId) => void) {

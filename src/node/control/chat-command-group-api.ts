@@ -39,7 +39,8 @@ export interface ChatGroup {
   send(text: string): Promise<unknown>;
   invite(options: ChatInvite): Promise<string>;
   /**
-   * Changes the group's members, roles or mutes. Resolves with the names of offline members who prevented the change.
+   * Changes the group's members, roles or mutes. A removal, or making somebody a reader, is not done while members are
+   * offline unless it is forced. The promise then resolves with the names of those members.
    */
   change(change: ChatChange): Promise<readonly string[]>;
   sendFile(path: string): Promise<unknown>;
@@ -67,7 +68,8 @@ export interface ChatInvite {
 }
 
 /**
- * A change to a group. Muting and leaving apply to all of the user's devices. `remove` fails while members are offline.
+ * A change to a group. Muting and leaving apply to all of the user's devices. `remove` fails while members are offline,
+ * because their messages could be lost, and `remove-now` removes the person regardless.
  */
 export type ChatChange =
   | {

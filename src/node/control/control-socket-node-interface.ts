@@ -10,7 +10,8 @@ import type { RemotePort } from './remote-agent-config-client.ts';
 export const PAGE = 'page';
 /**
  * The name of the agent that holds those flags of `hearsay up` which `hearsay config set` can change at run time:
- * `period` (the time between test messages), `update` (whether to dial introduced peers) and `connect` (peers to dial).
+ * `period` (the time between the random messages that the command publishes), `update` (whether to dial introduced
+ * peers) and `connect` (peers to dial).
  */
 export const UP = 'hearsay/up';
 
@@ -51,7 +52,7 @@ export interface ControlPort {
   readonly kept: () => KeeperUsage | undefined;
   /** Access to the config of agents on other nodes. */
   readonly remote: RemotePort;
-  /** Resolves once the node has started. Requests wait for it. */
+  /** Resolves once the node has started. Requests on the control socket are not executed before that. */
   readonly started: Promise<void>;
 }
 

@@ -12,7 +12,7 @@ import type { Me, Newcomer } from '../../groups/devices/me-types.ts';
 export type DeviceLinkUpdate =
   { readonly type: 'link'; readonly link: string } | ({ readonly type: 'newcomer' } & Newcomer);
 
-/** The user's decision about the device that shows this code. */
+/** The user's answer to whether a new device is theirs. `code` is the confirmation code on that device's screen. */
 export interface LinkAnswer {
   readonly code: string;
   readonly isOurs: boolean;

@@ -1,7 +1,7 @@
 /** The display name of a friend in the command's logs and status. */
 import type { HearsayNode } from '../hearsay-node.ts';
 
-/** The prefix of the label in which the page stores the user's name for a friend. */
+/** The web page stores the name that the user gives a friend as a label on that pal, with this prefix. */
 const NAME_LABEL = /^name: /;
 
 /**

@@ -57,7 +57,7 @@ export type ControlRequest =
    * (`again`), was created (`new`) or was joined (`invited`).
    */
   | { readonly do: 'enter'; readonly place: string; readonly as: string | null }
-  /** Streams `ChatUpdate`s: the latest 20 messages and the people, then everything new. */
+  /** Streams a group's latest 20 messages and the list of its members, then each update, as `ChatUpdate`s. */
   | { readonly do: 'listen'; readonly group: string }
   /** Returns an invite to the group. */
   | {
@@ -91,7 +91,7 @@ export type ControlRequest =
 export interface ConfigTarget {
   /** The agent's name; `null` for the only one that is running. */
   readonly topic: string | null;
-  /** The node on which the agent runs; `null` for this node. */
+  /** The peer id of the node whose agent's config is read or changed; `null` for this node. */
   readonly peer: string | null;
 }
 

@@ -1,4 +1,4 @@
-/** Reads and changes the config of an agent on another node, which must have this node as an admin. */
+/** Reads and changes the config of an agent on another node, which must list this node in its option `admins`. */
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -7,7 +7,10 @@ import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
 import { CONFIG_PATH as UNRESERVED_PATH } from '../topics/serve-config-to-admins.ts';
 
-/** How long to wait for the remote config. It equals the default of `limits.pokeTimeoutMs`. */
+/**
+ * How long to wait for another node to send the gossip config of one of its agents. It equals the default of
+ * `limits.pokeTimeoutMs`.
+ */
 const ANSWER_TIMEOUT_MS = 30_000;
 
 export interface RemotePort {
@@ -25,8 +28,8 @@ type Answer = { readonly config: unknown } | { readonly refused: string };
  * @param change the fields to change; `undefined` only reads the config
  * @returns the config, after the change. If the peer accepts the change but does not show its config, as an app under
  *   release 9ff840f does, only the changed fields
- * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if this node is no admin or the agent is not
- *   running, `unreachable`, `bad-config`
+ * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if the peer's option `admins` does not list this
+ *   node or the agent is not running, `unreachable`, `bad-config`
  */
 export async function remoteConfig(
   port: RemotePort,
@@ -42,8 +45,9 @@ export async function remoteConfig(
     if (refused !== undefined) throw refusal(peer, agent, refused);
   }
   let answer = await read(port, peer, topic, CONFIG_PATH);
-  // The settings of `hearsay up`, and topics under release 9ff840f, are only at the unreserved path. It comes second,
-  // because an app may use that path for something else.
+  // Fall back from the path that `withGossip` reserves for the config to the ordinary path `/config`. The settings of
+  // `hearsay up`, and the config of a topic under release 9ff840f, are served only there. It is tried second, because
+  // an app may use `/config` for something else.
   if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, UNRESERVED_PATH);
   if ('config' in answer) return answer.config;
   if (change !== undefined) return change;

@@ -46,7 +46,7 @@ export interface NodeStatus {
   readonly kept?: KeeperUsage;
   readonly links: readonly Link[];
   readonly metrics: NodeMetrics;
-  /** The config of each app that gossips. `group`: the user's name for it, if it is a group. */
+  /** The gossip config of each running app, topic and group. For a group, `group` is the user's name for it. */
   readonly topics: readonly { readonly name: string; readonly config: GossipConfig; readonly group?: string }[];
 }
 

@@ -25,7 +25,10 @@ export type RoleChange =
 
 export type ShownRoles = Pick<Group, 'inviters' | 'proposals'>;
 
-/** Everyday wording for refusals, by reason. The library's own messages name API functions. */
+/**
+ * The text to show the user for each reason why a group refuses a change of roles. The library's own error messages do
+ * not suit, because they name API functions.
+ */
 const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['no-roles', 'In this group everybody is equal: it has no owner and no admins. To change that, type /upgrade.'],
   ['owner-only', 'Only the owner of the group can do that.'],
@@ -47,15 +50,16 @@ export function rolesOf(group: Group): ShownRoles | undefined {
 }
 
 /**
- * Applies a change of a group's roles, and words a refusal for the user.
- * @returns the names of the offline members if they prevented the change; empty on success
+ * Applies a change of a group's roles, and rewrites the error of a refusal in everyday words.
+ * @returns the names of the offline members, if the change was not made because it needs all members online; empty on
+ *   success
  */
 export function changeRole(group: Group, change: RoleChange): Promise<readonly string[]> {
   return inEverydayWords(orAway(perform(group, change)));
 }
 
 /**
- * Leaves a group, and words a refusal for the user.
+ * Leaves a group, and rewrites the error of a refusal in everyday words.
  * @param successor the next owner, if the owner leaves and names one
  */
 export function leaveGroup(group: Group, everywhere: boolean, successor: string | null | undefined): Promise<void> {

@@ -78,7 +78,8 @@ export async function openControl(dir: string, port: ControlPort): Promise<Contr
  * @returns `undefined` if the file system does not provide the information
  */
 export async function folderId(dir: string): Promise<string | undefined> {
-  // The id includes the creation time, because a copy may get the inode number of a deleted original.
+  // The directory's id includes its creation time, because a copy of the directory may get the inode number of a
+  // deleted original.
   const found = await stat(join(dir, 'db')).catch(() => undefined);
   return found && `${found.ino}/${found.birthtimeMs}`;
 }

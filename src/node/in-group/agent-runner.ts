@@ -34,9 +34,10 @@ import type { AppMessage } from './app-message-codec.ts';
 import { TransactionalOutbox } from './outbox.ts';
 
 /**
- * The key under which the agent saves how many messages were revoked, as after their author's removal. That count is
- * part of the hash by which equal data are deduplicated. Each revocation thus changes all hashes, so the data of a
- * revoked message can be published again without counting as a duplicate.
+ * The key under which the agent saves how many of the messages that it had handled were revoked, that is, stopped being
+ * valid, as when their author is removed from the group. That count is part of the hash by which equal data are
+ * deduplicated. Each revocation thus changes all hashes, so the data of a revoked message can be published again
+ * without counting as a duplicate.
  */
 const REVOCATIONS = '/~/group/revocations';
 
@@ -52,9 +53,10 @@ export class GroupAgentRunner implements GroupRun {
   /** The sequence number of the last message that the agent has published since it started (its session). */
   #number = 0;
   /**
-   * The number of queued events that will tell the agent that a message was revoked. Until such an event has run, its
-   * message is still recorded as handled, although it may have become valid again and need a new delivery. While this
-   * number is above 0, the record of handled messages is therefore not used to skip queueing a delivery.
+   * The number of queued events that will tell the agent that a message which it has handled is no longer valid, as
+   * when its author was removed from the group. Until such an event has run, its message is still recorded as handled,
+   * although it may have become valid again and need a new delivery. While this number is above 0, the record of
+   * handled messages is therefore not used to skip queueing a delivery.
    */
   #revoking = 0;
   readonly #handled: ProcessedMessageIds;
@@ -112,16 +114,17 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Returns a task that reconciles the record of handled messages with the group's log. The task runs as an event of
-   * the agent, so that no handler is halfway through a message.
+   * Returns a task that compares the group's log with the saved list of messages that the agent has handled, and queues
+   * an event for each message that is new or no longer valid. The task runs as an event of the agent, so that no
+   * handler is halfway through a message.
    */
   reset(): readonly Task[] {
     return [() => void this.#channel.queue(this.#reconcile())];
   }
 
   /**
-   * Makes the set of handled messages equal to the app's messages in the group's log: revokes what is gone, and
-   * delivers what is new.
+   * Returns the tasks that bring the agent in line with the group's log. They tell it of each message that it has
+   * handled and that is no longer valid there, and deliver each message that it has not handled yet.
    */
   #reconcile(): readonly Task[] {
     const channel = this.#channel;
@@ -168,7 +171,8 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Tells the agent that a message which it has handled was revoked, as after the removal of its author.
+   * Tells the agent that a message which it has handled is no longer valid, as when its author was removed from the
+   * group.
    * @param message `undefined` if the group no longer has its content
    */
   #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
@@ -188,7 +192,8 @@ export class GroupAgentRunner implements GroupRun {
 
   /**
    * Passes the effects that the app's agent returned on to the agent host.
-   * @param own the effects that this class adds, which apply even if the handler refuses
+   * @param own the effects that this class adds, which apply even if the agent's handler returns a `refuse` effect,
+   *   which cancels the handler's other effects
    */
   #forward(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
     const each: Transform = (given, now) => this.#transform(given, now, own);
@@ -212,8 +217,9 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Adds the agent's messages to the outbox. As in gossip outside groups, a message with the same mark and data as an
-   * earlier one is skipped as a duplicate, unless the app defined that mark with `repeat: true`.
+   * Saves the messages that the agent publishes in its transactional outbox, from which they go to the group's log. As
+   * in gossip outside groups, a message with the same mark and data as an earlier one is skipped as a duplicate, unless
+   * the app defined that mark with `repeat: true`.
    */
   #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
     const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
@@ -255,9 +261,9 @@ export class GroupAgentRunner implements GroupRun {
 /**
  * Builds a lookup that finds a handled message in the group's log, given its recorded identifier: the author's person,
  * the session (one start of the author's app) and a sequence number. The recorded person is outdated if the author's
- * device has since been linked to another person; the message is then revoked under its old identifier, and delivered
- * under the new one. To find it in that case, the lookup falls back to session and number alone, provided that only one
- * device has a message with those.
+ * device has since been linked to another person; the agent is then told that the message with the old identifier is no
+ * longer valid, and gets it again under the new one. To find it in that case, the lookup falls back to session and
+ * number alone, provided that only one device has a message with those.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();

@@ -1,4 +1,7 @@
-/** Reports whether a group's log of app messages is complete and within its quota, as values and as events. */
+/**
+ * Tells the apps in a group whether this device is missing any of their messages, and how much of the group's storage
+ * quota those messages take. Both are available as properties and as events.
+ */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { InGroup } from '../run-options.ts';
@@ -9,8 +12,8 @@ const NEARLY_FULL_SHARE = 0.8;
 export class AppLogStatus implements InGroup {
   readonly #group: GroupHandle;
   /**
-   * The warnings (`incomplete`, `nearly-full`) that applied at the last call of {@link changes}, so that each is
-   * reported only when it begins to apply.
+   * The warnings (`incomplete`: app messages are missing; `nearly-full`: they take most of their storage quota) that
+   * applied at the last call of {@link changes}, so that each is reported only when it begins to apply.
    */
   #reported: readonly string[];
 
@@ -45,8 +48,9 @@ export class AppLogStatus implements InGroup {
   }
 
   /**
-   * Returns the events to emit to the app: the warnings `incomplete` and `nearly-full` if they are new since the last
-   * call, and `complete` once the missing app messages have arrived.
+   * Returns the events to emit to the app: `incomplete` (this device is missing app messages) and `nearly-full` (they
+   * take most of their storage quota) if those have become true since the last call, and `complete` once the missing
+   * app messages have arrived.
    */
   changes(): readonly AgentEvent[] {
     const [before, { warnings }] = [this.#reported, this];

@@ -43,8 +43,8 @@ export interface GroupRun extends WrappedRun {
    */
   added(entries: readonly Entry[]): readonly Task[];
   /**
-   * Returns the functions that bring the app up to date after entries were revoked, or the group's log was replaced.
-   * Each is to run as an event of the app's agent.
+   * Returns the functions that bring the app up to date after entries stopped being valid, as when their author was
+   * removed from the group, or after the group's log was replaced. Each is to run as an event of the app's agent.
    */
   reset(revoked: readonly Entry[]): readonly Task[];
   /**
@@ -112,7 +112,8 @@ export class AppLogView {
   }
 
   /**
-   * Whether an entry is still in the group's log and not void. It may have been revoked since the group announced it.
+   * Whether an entry is still in the group's log and not void. That can change between the entry's arrival and its
+   * delivery to the app, for example if its author is removed from the group.
    */
   counts(entry: Entry): boolean {
     return this.log.get(entry.author, entry.number) !== undefined && this.voids?.hides(entry) !== true;
@@ -139,8 +140,9 @@ export class AppLogView {
   }
 
   /**
-   * This app's messages that no longer count. They are those that became invalid when their author was removed from the
-   * group, of which the group retains only the newest, and those that a member wrote in the reader role.
+   * This app's messages that no longer count. Some were written by a member in the reader role. The others became
+   * invalid when their author was removed from the group; the group stores only the newest of these, so older ones are
+   * not listed.
    */
   revoked(): readonly LoggedMessage[] {
     const { apps } = this.#shell;
@@ -160,8 +162,8 @@ export class AppLogView {
   /**
    * Checks that a message can be appended. Call it before changing any state.
    * @param bytes the size of `data`, plus that of other messages that wait to be appended to the group's log
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` for a deleted file,
-   *   `HEARSAY_REFUSED` for a reader
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` if `data` names a deleted
+   *   attachment, `HEARSAY_REFUSED` if the user's role in the group is reader
    */
   expectWritable(data: unknown, bytes: number): void {
     const before = this.#shell.apps;
@@ -196,7 +198,7 @@ export class AppLogView {
     return this.#group.append(entryContentOf(this.app, message), true);
   }
 
-  /** Appends the messages from {@link appendBatched} to the group's log now. */
+  /** Appends the messages that wait in this turn's batch ({@link appendBatched}) to the group's log now. */
   flush(): void {
     this.#shell.flush();
   }

@@ -32,7 +32,10 @@ export interface AppMessage {
   readonly count: number;
 }
 
-/** The largest overhead of an entry, in bytes: author, signature, hash of the previous entry, numbers, mark and id. */
+/**
+ * The most bytes that an entry of the group's log adds to an app's data: the author, the signature, the hash of the
+ * previous entry, sequence numbers and timestamps, the mark, and the message's identifier.
+ */
 export const ENTRY_OVERHEAD_BYTES = 384;
 /**
  * The levels of CBOR nesting that a log entry adds around an app's data: the entry's body, and the array `[mark, count,

@@ -26,6 +26,7 @@ function claimsIn(grants: readonly Grant[]): ReadonlyMap<PeerId, PeerId> {
   const devices = new Map(grants.map(({ id, device }) => [id, device]));
   const settled = new Set(grants.filter((grant) => !isUnanswered(grant)).map(({ device }) => device));
   const claimed = grants.filter(({ device }) => !settled.has(device));
-  // Reverse the grants, because a Map keeps the last value for a key, and a device's first grant must win.
+  // If several people have claimed a device, it maps to the one whose grant comes first in the list. The grants are
+  // reversed because a Map keeps the last value for a key.
   return new Map(claimed.reverse().map((grant) => [grant.device, devices.get(claimantOf(grant))!]));
 }

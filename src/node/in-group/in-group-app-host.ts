@@ -39,7 +39,7 @@ export class InGroupAppHost {
   run: GroupRun | undefined;
   /**
    * The tasks that wait to run as events of the agent: at most one for each entry of the group's log, and one for each
-   * message in the outbox.
+   * message that the agent has published and that is not in that log yet.
    */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
   #isPumping = false;

@@ -21,8 +21,9 @@ export interface GroupCall extends OrderedCall {
 }
 
 /**
- * Describes the first entries of one device in the group's log of app messages: their count, the sequence number of the
- * last one, the person to whom the device belongs, and a fingerprint of which of them were void.
+ * Describes the entries of one device that a snapshot of the object covers, which are the device's oldest in the
+ * group's log of app messages: their count, the sequence number of the last one, the person to whom the device belongs,
+ * and a fingerprint of which of them were void.
  */
 type Prefix = readonly [length: number, number: number, person: PeerId, voids?: string];
 
@@ -75,8 +76,8 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   }
 
   /**
-   * The saved snapshot; `undefined` if the entries that it covers have changed since: one was revoked or became void, a
-   * missing one arrived, or a device now belongs to another person.
+   * The saved snapshot; `undefined` if the entries that it covers have changed since: one became void or was dropped
+   * because its author was removed from the group, a missing one arrived, or a device now belongs to another person.
    */
   get snapshot(): SavedSnapshot | undefined {
     const channel = this.#channel;

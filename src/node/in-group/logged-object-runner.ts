@@ -95,7 +95,10 @@ export class LoggedObjectRunner implements GroupRun {
     return [(bowl) => andThen(this.#replica.replay(bowl), (effects) => [...effects, ...reports])];
   }
 
-  /** Repairs the object by a replay if an event timed out with only some of its calls applied. */
+  /**
+   * Handles a failed event of the agent. If the event timed out while it was applying method calls to the object, the
+   * object may be half changed, so it is rebuilt by replaying the logged calls.
+   */
   fail(_error: Error, bowl: Bowl): Effects {
     const isTorn = this.#isBusy || this.#pending !== undefined;
     [this.#isBusy, this.#pending] = [false, undefined];
@@ -161,8 +164,8 @@ export class LoggedObjectRunner implements GroupRun {
   }
 
   /**
-   * Rebuilds the object by replaying its method calls, if a snapshot is due or calls were applied out of order. Returns
-   * `effects` followed by those of the replay.
+   * Rebuilds the object by replaying its method calls, if calls were applied out of order, or if enough calls have
+   * accumulated that a new snapshot should be saved. Returns `effects` followed by those of the replay.
    */
   #settle(effects: readonly Effect[], bowl: Bowl): Result {
     const replica = this.#replica;

@@ -92,8 +92,8 @@ export class TransactionalOutbox {
   }
 
   /**
-   * Appends the committed messages to the group's log. Never rejects: a message that the group refuses stays, and the
-   * app gets `not-sent`.
+   * Appends to the group's log the messages whose copy in the outbox is on disk. Never rejects: a message that the
+   * group refuses stays in the outbox, and the app gets the event `not-sent`.
    */
   async flush(): Promise<void> {
     const keys = this.#isStopped ? [] : [...this.#due];
@@ -110,7 +110,8 @@ export class TransactionalOutbox {
   async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
     const appending = this.#channel.append(message);
-    // The size of the group's log now includes the message, so the outbox must not count it against the quota too.
+    // The size of the group's log now includes the message, so the outbox must not count it against the group's storage
+    // quota a second time.
     this.#uncount(key);
     try {
       await appending;

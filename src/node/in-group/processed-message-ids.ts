@@ -24,7 +24,7 @@ export class ProcessedMessageIds {
   readonly #me: () => PeerId;
 
   /**
-   * Opens the record of handled messages in an agent's saved values.
+   * Reads from an agent's saved values which of the group's messages the agent has already processed.
    * @param saved a live view of those values, valid until the agent stops
    */
   constructor(saved: Bowl['saved'], me: () => PeerId) {
@@ -54,7 +54,7 @@ export class ProcessedMessageIds {
     return rest.length === 0 ? forget(key) : save(key, rest);
   }
 
-  /** Lists the handled messages that are not in `names`. */
+  /** Lists the identifiers of all messages that the agent has processed, except those in `names`. */
   besides(names: readonly MessageName[]): readonly MessageName[] {
     const present = new Set(names.map((name) => `${this.#keyOf(name)}/${name.number}`));
     return [...this.#saved.keys()].flatMap((key) => {
@@ -72,9 +72,9 @@ export class ProcessedMessageIds {
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
     const key = `${HANDLED}${by}/${session}`;
-    // The key for the user's own messages normally has the placeholder `me` instead of the person id. But if a key with
-    // the person id already exists, it stays in use. This device then handled those messages as somebody else's, before
-    // it was linked to their author as one of that person's devices.
+    // The numbers of processed messages are saved under a key that has their author's person id, or `me` if the author
+    // is the user. The exception is a key with the user's person id that already exists, which stays in use. It was
+    // saved before this device became one of that person's devices, when the messages were somebody else's.
     return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

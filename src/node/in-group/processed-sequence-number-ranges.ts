@@ -1,6 +1,6 @@
 /** Interval sets: sets of mostly consecutive integers, stored as sorted, disjoint ranges. Sans-I/O. */
 
-/** The inclusive bounds of all ranges, flattened: from, to, from, to, … */
+/** A set of integers, as the inclusive bounds of its runs of consecutive integers: from, to, from, to, … */
 export type Ranges = readonly number[];
 
 export function has(ranges: Ranges = [], number: number): boolean {

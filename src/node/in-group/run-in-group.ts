@@ -106,7 +106,8 @@ async function start(
     },
   });
   await host.caughtUp();
-  // Record events for replay on `events$` until the next turn, by when the caller has had a chance to subscribe.
+  // `events$` replays the events of the app's start to late subscribers. Keep collecting those until the next turn, by
+  // when the caller has had a chance to subscribe.
   nextTurn(() => (isEarly = false));
   const events$ = defer(() => concat(from([...early, ...status.warnings]), events));
   return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });

@@ -81,8 +81,8 @@ export interface BridgeEnd {
   /** Emits when this side of the bridge has closed for good. */
   readonly ended$: Observable<unknown>;
   /**
-   * The messages that are still on their way through the topic on this side of the bridge, and that `allMessages$` has
-   * yet to emit.
+   * The messages that the topic on this side of the bridge has queued, but not yet emitted on `allMessages$`. The
+   * bridge copies them before it closes.
    */
   backlog?(): TopicBacklog | undefined;
   /**

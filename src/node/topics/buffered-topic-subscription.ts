@@ -65,7 +65,7 @@ export class BufferedTopicSubscription implements TopicSubscription {
     return Promise.resolve({ done: true, value: undefined });
   }
 
-  /** Ends the input. Unread messages can still be read. */
+  /** Stops accepting new messages from the topic. Those that are already queued can still be read. */
   end(): void {
     if (this.#state !== 'open') return;
     this.#state = 'ended';

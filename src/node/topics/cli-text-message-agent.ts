@@ -15,7 +15,7 @@ import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';
 
 /**
- * Creates the agent. `app.poke('say', text)` sends a line.
+ * Creates the agent that `hearsay up` runs. `app.poke('say', text)` publishes a line of text in its topic.
  * @param config the initial config, which applies until the user changes it
  * @param onListener called when a peer subscribes to this node's messages
  */
@@ -33,7 +33,10 @@ export function gossiper(config: Partial<GossipConfig>, onListener: () => void):
   return withGossip(inner, { ...config, marks: topicMarks });
 }
 
-/** The text of a message, or `undefined` for anything else. Bytes that are not UTF-8 become replacement characters. */
+/**
+ * The text of a received rumor, or `undefined` if the rumor is not a topic message. Bytes that are not UTF-8 become
+ * replacement characters.
+ */
 export function textOf(heard: Heard<TopicMarks>): string | undefined {
   const content = contentOf(heard);
   return content && Buffer.from(content.bytes).toString();

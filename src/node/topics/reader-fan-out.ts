@@ -1,5 +1,6 @@
 /**
- * Fans a topic's messages out to its readers. Messages that arrive while there is no reader are held for the next one.
+ * Fans a topic's messages out to its readers: the app's local subscriptions to the topic. Messages that arrive while
+ * there is no reader are held for the next one.
  */
 import { Observable, Subject } from 'rxjs';
 import type { TopicMessage } from './topic-message-format.ts';
@@ -12,14 +13,14 @@ export class ReaderFanOut {
   readonly #missed: (count: number) => void;
   #readers = 0;
   /**
-   * For each delivered message, the number of readers that received it, less those that closed without reading it. If
-   * that number drops to 0, the message is kept for the next reader.
+   * For each delivered message, the number of the app's subscriptions to the topic that received it, less those that
+   * closed with it still unread. If that number drops to 0, the message is kept for the next subscription.
    */
   readonly #holders = new WeakMap<TopicMessage, number>();
   /** Emits all messages, including this node's own. */
   readonly messages$: Observable<TopicMessage> = new Observable((subscriber) => {
-    // Messages that arrived while there was no reader are delivered in a microtask, so that all readers that subscribe
-    // together get them, and not only the first.
+    // Messages that arrived while the app had no subscription to the topic are delivered in a microtask, so that all
+    // subscriptions that it makes together get them, and not only the first.
     if (this.#held.length > 0) void Promise.resolve().then(() => this.#handOut());
     this.#readers += 1;
     subscriber.add(() => void (this.#readers -= 1));
@@ -27,8 +28,9 @@ export class ReaderFanOut {
   });
 
   /**
-   * Creates a fan-out without readers.
-   * @param missed called with the number of messages that were held for the next reader, and evicted by newer ones
+   * Creates the fan-out of one topic's messages to the app's subscriptions, of which there are none yet.
+   * @param missed called with the number of messages that arrived while there was no subscription, and were dropped
+   *   from the queue to make room for newer ones
    */
   constructor(limits: UnreadLimits, missed: (count: number) => void) {
     this.#held = new UnreadQueue(limits, ({ bytes }) => bytes.length);
@@ -42,8 +44,8 @@ export class ReaderFanOut {
   }
 
   /**
-   * Takes back the messages that a closed reader left unread. A message that no other reader got goes to the next
-   * reader.
+   * Receives the messages that were still unread when the app closed one of its subscriptions to the topic. A message
+   * that no other subscription got is queued for delivery again.
    */
   takeBack(unread: readonly TopicMessage[]): void {
     for (const message of unread) {
@@ -54,8 +56,8 @@ export class ReaderFanOut {
   }
 
   /**
-   * Ends all readers.
-   * @returns the messages that no reader received
+   * Completes all of the app's subscriptions to the topic.
+   * @returns the messages that no subscription received
    */
   close(): readonly TopicMessage[] {
     this.#handOut();
@@ -70,7 +72,7 @@ export class ReaderFanOut {
   }
 
   #handOut(): void {
-    // Check for readers in each round, because any message may make its reader unsubscribe.
+    // Check before each message that the app is still subscribed, because it may unsubscribe on any message.
     while (this.#held.length > 0 && this.#messages.observed) {
       this.#reportMissed();
       if (this.#messages.observed) this.#give(this.#held.shift()!);

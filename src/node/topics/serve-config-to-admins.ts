@@ -1,19 +1,21 @@
 /**
- * Lets an admin whose node runs release 9ff840f read the config of a topic, for `hearsay config get --peer`. Later
- * releases first ask at the reserved path that `withGossip` serves for every app.
+ * Serves a topic's gossip config at the path `/config` to the peers in this node's option `admins`. Peers of release
+ * 9ff840f ask there for `hearsay config get --peer`. Later releases first ask at another path, which `withGossip`
+ * reserves and serves for every app.
  */
 import { fact, refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Path } from '../../base/agent.ts';
 import { readConfig } from '../../wrapper/read-and-change-gossip-config.ts';
 
 /**
- * The path at which a peer reads the config. Every peer can reach it, but the watch is refused unless it is an admin.
+ * The path at which a peer reads a topic's gossip config. Any peer can send a watch for it, but is refused unless this
+ * node's option `admins` lists that peer.
  */
 export const CONFIG_PATH = '/config';
 
 /**
- * Answers a peer's watch of `/config`: an admin gets the topic's gossip config, and anybody else is refused, as is a
- * watch of a path below it. Returns `undefined` for other paths.
+ * Answers a peer's watch of `/config`: a peer in this node's option `admins` gets the topic's gossip config, and any
+ * other is refused. A watch of a path below `/config` is always refused. Returns `undefined` for other paths.
  */
 export function shownConfig(path: Path, bowl: Bowl): Effect | undefined {
   if (path !== CONFIG_PATH && !path.startsWith(`${CONFIG_PATH}/`)) return undefined;

@@ -26,11 +26,12 @@ export interface TopicsPort {
   /** Sets a timer. The result cancels it. */
   after(delayMs: number, run: () => void): () => void;
   /**
-   * Resolves once the agent of that name has handled its queue and sent its messages, or after `limits.closeTimeoutMs`.
+   * Resolves once the agent `name` has handled its queued events and sent its messages, or after
+   * `limits.closeTimeoutMs`.
    */
   settled(name: string): Promise<void>;
   /**
-   * Waits until the agent of that name has handled its queue and sent its messages, and then until the connected
+   * Waits until the agent `name` has handled its queued events and sent its messages, and then until the connected
    * neighbours have acknowledged them.
    * @returns for each neighbour, the messages still unacknowledged after `limits.closeTimeoutMs`
    */
@@ -38,7 +39,7 @@ export interface TopicsPort {
   /** Pokes the agent, also while the node closes. */
   poke(name: string, mark: string, data: unknown): Promise<void>;
   run(name: string, agent: Agent): Promise<TopicApp>;
-  /** The peers that subscribe to the local agent of that name. */
+  /** The peers that subscribe to the local agent `name`. */
   listeners(name: string): readonly PeerId[];
   /**
    * Calls `up` for each subscriber of the agent, then `up` or `down` for each change. `kicked` says whether this node
@@ -61,17 +62,18 @@ export interface TopicsPort {
 export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
 /**
- * The messages that are still on their way through a topic's agent when a bridge from that topic begins to close. The
+ * The messages that a topic's agent has queued, but not yet emitted, when a bridge from that topic begins to close. The
  * bridge copies them before it closes.
  */
 export interface TopicBacklog {
   /**
-   * Whether a closing bridge must still copy this message. False for one that this node sent after the bridge began to
-   * close.
+   * Whether a bridge that has begun to close must still copy this message to its destination topic. False for one that
+   * this node sent after the bridge began to close.
    */
   has(message: TopicMessage): boolean;
   /**
-   * Resolves once the topic has emitted its whole backlog: the messages that a closing bridge from it must still copy.
+   * Resolves once the topic has emitted all messages that it had queued when a bridge out of it began to close. The
+   * bridge waits for this, so that it copies them first.
    */
   readonly done: Promise<void>;
 }
@@ -101,7 +103,7 @@ export class SharedTopic {
    * ones.
    */
   #isPublishing = true;
-  /** True once the topic is closing and its readers receive nothing new. */
+  /** True once the topic is closing and the app's subscriptions to it receive no new messages. */
   #isEnding = false;
 
   /**
@@ -179,7 +181,7 @@ export class SharedTopic {
   }
 
   /**
-   * The messages that are still on their way through the topic's agent, for a bridge that must copy them before it
+   * The messages that the topic's agent has queued but not yet emitted, for a bridge that must copy them before it
    * closes. `undefined` if there are none.
    */
   backlog(): TopicBacklog | undefined {
@@ -291,8 +293,8 @@ export class SharedTopic {
   }
 
   /**
-   * Waits until the topics that are bridged into this one, directly or through other topics, have emitted their pending
-   * messages.
+   * Waits until the topics that are bridged into this one, directly or through other topics, have emitted the messages
+   * that their agents had queued.
    */
   async #catchUp(visited: Set<SharedTopic>): Promise<void> {
     visited.add(this);
@@ -316,8 +318,8 @@ export class SharedTopic {
     if (app !== undefined) {
       await this.#flush();
       this.#isEnding = true;
-      // Wait until the agent has emitted the messages that it received before the topic began to end, so that the
-      // unread ones can be saved for the next reader.
+      // Wait until the agent has emitted the messages that it received before the topic began to close, so that those
+      // which the app has not read can be saved for its next subscription.
       await this.#port.settled(this.name);
       await this.#hold(this.#inbox.close());
       await app.close();
@@ -325,7 +327,7 @@ export class SharedTopic {
     this.#events.complete();
   }
 
-  /** Takes back the messages that a closed reader left unread, for the next reader. */
+  /** Keeps the messages that were unread when the app closed a subscription to the topic, for its next subscription. */
   takeBack(unread: readonly TopicMessage[]): void {
     this.#inbox.takeBack(unread);
   }

@@ -46,8 +46,9 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
     open: { paths: [CONFIG_PATH] },
     onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
     onPoke: ({ mark, data }, bowl) => {
-      // Saved messages are emitted later in the order of their numbers. The unread ones in this poke get negative
-      // numbers, because they are older than those that arrive while the topic closes, which get positive ones.
+      // A closing topic saves the messages that the app has not read, each with a sort key, and emits them in that
+      // order when the app next subscribes. The messages in this poke get negative keys, because they are older than
+      // those that arrive during the close, which get positive ones.
       if (mark === HOLD)
         return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
       return mark === SAY ? publishOnce(data as PublishRequest, bowl) : refuse('not-open');

@@ -24,7 +24,7 @@ export class TopicHandle implements Topic {
   readonly #lagged = new Subject<TopicEvent>();
   /** Emits when `leave` is called. */
   readonly #ended = new ReplaySubject<void>(1);
-  /** Emits when `leave` is done, and replays `Left` to late subscribers. */
+  /** Emits the event `Left` once this handle has left the topic, also to subscribers that come later. */
   readonly #left = new ReplaySubject<TopicEvent>(1);
   readonly #ending: Subscription;
   readonly #disconnect: () => void;
@@ -89,7 +89,7 @@ export class TopicHandle implements Topic {
     return reader;
   }
 
-  /** The iterator ends when this handle leaves. Messages from before can still be read. */
+  /** The iterator ends when this handle leaves the topic, after it has yielded the messages that it had queued. */
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
     return this.#read(this.allMessages$.pipe(takeUntil(this.#ended)), () => undefined);
   }
@@ -109,7 +109,7 @@ export class TopicHandle implements Topic {
   }
 
   /**
-   * The messages that are still on their way through the topic's agent, for a bridge that must copy them before it
+   * The messages that the topic's agent has queued but not yet emitted, for a bridge that must copy them before it
    * closes.
    */
   backlog(): TopicBacklog | undefined {
@@ -118,7 +118,7 @@ export class TopicHandle implements Topic {
 
   /**
    * Registers a bridge from `source` into this topic, so that this topic closes only after the bridge has copied the
-   * messages that are still on their way through `source`.
+   * messages that `source` has queued but not yet emitted.
    * @returns a function that undoes this
    */
   feedFrom(source: TopicHandle): () => void {
@@ -161,7 +161,10 @@ export class TopicHandle implements Topic {
     return this.#shared.publish({ id, message: { bytes, nonce, hops, ours } }, isCopy);
   }
 
-  /** The current neighbours, then each change. `Joined` comes before the first neighbour. */
+  /**
+   * Emits an event for each current neighbour, then one whenever a neighbour comes or goes. The first of them is
+   * preceded by `Joined`, which says that the topic has found a neighbour.
+   */
   #neighborEvents(): Observable<TopicEvent> {
     const { wasJoined, neighbors } = this.#shared;
     let joined = wasJoined;

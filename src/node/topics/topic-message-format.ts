@@ -1,8 +1,9 @@
 /**
  * The format of topic messages. Under the mark `bytes`, the data are just the app's bytes, and equal bytes are one
  * message. Under the mark `bytes-again`, they are `[nonce, bytes]`, so that the same bytes can be sent again. All
- * members read both. The nonce is in the data, and is not the hidden one that `defineMarks` can add, because a bridge
- * must copy it: the copies that several bridges make of one message are then equal, and are deduplicated.
+ * members read both. `defineMarks` could add a nonce itself, but would hide it from the receiver. This one is in the
+ * data, because a bridge must copy it: the copies that several bridges make of one message are then equal, and are
+ * deduplicated.
  */
 import type { Effect } from '../../base/agent.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -23,7 +24,7 @@ export interface TopicContent {
 export interface TopicMessage extends TopicContent {
   /** How many more times the message may be forwarded, 0 to 15. */
   readonly hops: number;
-  /** This node sent the message, so its own readers do not get it. */
+  /** This node sent the message, so the app's subscriptions to the topic on this node do not get it. */
   readonly ours: boolean;
 }
 
@@ -54,7 +55,7 @@ export function idOf(topic: string, { bytes, nonce }: TopicContent, maxPayloadBy
 
 /**
  * Creates the effect that publishes a message.
- * @param hops its hop limit, if that is less than the config's
+ * @param hops the message's hop limit, if it is to be lower than `hops` in the topic's gossip config
  */
 export function invent({ bytes, nonce }: TopicContent, hops?: number): Effect {
   return nonce === undefined

@@ -54,18 +54,22 @@ export type TopicEvent =
   /** A peer now receives this node's messages. */
   | { readonly type: 'NeighborUp'; readonly peer: PeerId }
   /**
-   * A peer no longer receives this node's messages. It `left` the topic, was `displaced` or `evicted` by another
-   * neighbour, `dismissed` because most of its traffic was useless, or `kicked` by this node. Any other `reason` says
-   * how its link ended.
+   * A peer no longer receives this node's messages. The `reason` is `left` if it left the topic, `displaced` if this
+   * node dropped it to make room for another neighbour, `evicted` if it dropped this node in the same way, `dismissed`
+   * if it mostly sent invalid or repeated messages, and `kicked` if this node ended its subscription. Any other
+   * `reason` says how its link ended.
    */
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: string }
   /** A slow subscription has lost `count` messages since it last read one. */
   | { readonly type: 'Lagged'; readonly count: number; readonly subscription: TopicSubscription }
-  /** `count` messages were dropped: they came while there was no reader, and exceeded `limits.maxUnread`. */
+  /**
+   * `count` messages were dropped: they came while nothing on this node was subscribed to the topic's messages, and
+   * exceeded `limits.maxUnread`.
+   */
   | { readonly type: 'Missed'; readonly count: number }
   /**
-   * This node is leaving, and the neighbour has not acknowledged `count` messages within `limits.closeTimeoutMs`, or
-   * before its link broke in the last minute.
+   * This node is leaving the topic, and a neighbour has not acknowledged `count` messages. Either the node waited
+   * `limits.closeTimeoutMs` in vain, or the link to that neighbour broke less than a minute ago.
    */
   | { readonly type: 'Undelivered'; readonly peer: PeerId; readonly count: number }
   /** The last event: the handle left the topic, or the node closed. */
@@ -101,12 +105,15 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
    */
   readonly messages$: Observable<Uint8Array>;
   /**
-   * Starts a reader that keeps its messages until you read them, up to `limits.maxUnread`. It keeps working after
-   * {@link leave}, until you close it.
+   * Starts a subscription that queues the topic's messages until you read them, up to `limits.maxUnread`. The node
+   * stays in the topic until you close the subscription, so it receives messages even after {@link leave}.
    * @throws HearsayError `HEARSAY_CLOSED`
    */
   subscribe(): TopicSubscription;
-  /** Emits `Joined` and the current neighbours, then every change. Completes after `Left`. */
+  /**
+   * The topic's events. If the topic has found a neighbour, a new subscriber first gets `Joined`, and a `NeighborUp`
+   * for each current neighbour. Completes after `Left`, which says that this handle has left the topic.
+   */
   readonly events$: Observable<TopicEvent>;
   /**
    * Leaves the topic. Resolves once the connected neighbours have acknowledged all accepted messages, or after
