@@ -48,7 +48,7 @@ export function findLinks(pasted: unknown): readonly FoundLink[] {
 function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
   // In a supported link, the signed invite is the last query parameter, so no `&` follows it. If the matched text ends
-  // at an `&`, its last word belongs to something else, and is dropped.
+  // at an `&`, the characters since its last whitespace cannot be part of the invite, and are dropped.
   if (parameter === '&') words.pop();
   return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }

@@ -90,7 +90,7 @@ export class Invites {
     return this.#app.peek(`/invite/${token}`) as SavedInvite | undefined;
   }
 
-  /** Creates and saves an invite, as `node.pals.invite` describes. @returns its link */
+  /** Creates and saves an invite for a friend, a group or another of the user's devices, and returns its link. */
   async make(
     options: InviteOptions &
       Pick<SavedInvite, 'group' | 'isOwn' | 'expelled'> & { readonly for?: InvitePurpose | undefined },
@@ -186,7 +186,8 @@ export class Invites {
       map(({ data }) => data as RedeemAnswer),
       filter((answer) => answer.peer === inviter && answer.hash === hash),
     );
-    // `merge` subscribes to the answers before it sends the command, so that none is missed.
+    // The `merge` below subscribes to the inviter's answers before it tells the pals agent to redeem the invite, so
+    // that no answer is missed.
     const type = isGuest ? 'redeem-as-guest' : 'redeem';
     const asked = defer(() => this.command({ type, peer: inviter, token })).pipe(ignoreElements());
     const { refused } = await this.#first(merge(answers, asked), 'The inviter did not answer in time. Try again.');
@@ -242,7 +243,8 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
 
 /** Converts an inviter's refusal to an error. @param more additional or overriding entries for {@link REFUSALS} */
 export function refusalError(reason: string, more: typeof REFUSALS = {}): HearsayError {
-  // The lookup uses a Map: in a plain object, the inviter's reason `constructor` would find an inherited property.
+  // The inviter can send any string as its reason, so the lookup uses a Map. In a plain object, a string such as
+  // "constructor" would find an inherited property.
   const known = new Map(Object.entries({ ...REFUSALS, ...more }));
   const [code, message] = known.get(reason) ?? ['HEARSAY_REFUSED', `The inviter refused: ${reason}.`];
   return new HearsayError(code, { field: 'link', message, value: reason });

@@ -10,7 +10,7 @@ import type { PalsCommand } from './messages.ts';
 
 /** The running pals agent, as seen by its callers. An `App` satisfies this interface. */
 export interface PalsCommandPort {
-  /** @throws HearsayError `HEARSAY_REFUSED` with the reason as its `value` */
+  /** @throws HearsayError `HEARSAY_REFUSED` if the agent refuses the poke. The error's `value` says why */
   poke(mark: string, data: unknown): Promise<void>;
   peek(path: string): unknown;
   watch(path: string): Observable<MarkedData>;

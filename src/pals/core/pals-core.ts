@@ -147,8 +147,8 @@ export class PalsCore {
   }
 
   /**
-   * Tells a peer that has lost its data again that this node has added it, with a new `hey`. If this node has dropped
-   * the peer, no `bye` is sent, since the peer no longer remembers the friendship.
+   * Sends a new `hey` to a pal that has lost its data, so that it learns again that this node has added it. If this
+   * node has dropped the peer, no `bye` is sent, since the peer no longer remembers the friendship.
    */
   #resendAfterReset(peer: PeerId): void {
     const { lists, mine } = this.#table.of(peer);
@@ -206,7 +206,7 @@ export class PalsCore {
     const standing = compare(isReset ? null : this.#table.of(from).theirs, { kind, seq }, this.#nowMs);
     if (standing !== 'newer') return standing === 'same' ? undefined : standing;
     if (!this.#table.has(from)) {
-      // A `bye` from a peer without a record ends no friendship, so it gets no record.
+      // A `bye` from a peer that is not in the table of pals ends no friendship, so the peer is not added to the table.
       if (kind === 'bye') return undefined;
       if (!this.#makeRoom(from, Math.ceil(this.#options.maxPals * STRANGERS_SHARE))) return 'full';
     }
