@@ -42,8 +42,8 @@ export class DurableValues {
   /** For each write in progress, in order: the callbacks that wait for it. */
   readonly #pendingCommits: Done[][] = [];
   /**
-   * How many of the caller's events, summed over all commits, wait for the disk. `limits.maxQueuedEvents`
-   * bounds it.
+   * How many events, such as a group's `send` calls, wait for their changes to reach the disk. One commit can save
+   * several. `limits.maxQueuedEvents` bounds this number.
    */
   #queued = 0;
   /** True from a failed write until the values have been reloaded. */
@@ -120,7 +120,10 @@ export class DurableValues {
     else last.push(done);
   }
 
-  /** Writes all values again after the store has lost its contents. Retries until the write succeeds. */
+  /**
+   * Writes all values again after the database was wiped while open, as when a user clears a page's data in a browser.
+   * Retries until the write succeeds.
+   */
   saveAll(): void {
     this.#port.store.append({ agent: this.#name, saves: this.#view.changes }, (error) => {
       if (error !== undefined && !this.#isClosed) this.#port.clock.after(RETRY_MS, () => this.saveAll());

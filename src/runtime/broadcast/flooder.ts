@@ -476,7 +476,7 @@ export class Flooder {
   }
 
   /**
-   * Asks the next peer for each message whose Want timed out.
+   * Requests each message whose Want timed out from another of the peers that offered it.
    * @returns the time of the next timeout
    */
   #ask(nowMs: number): number {

@@ -1,6 +1,7 @@
 /**
  * Codec of the Receipt and Delivered records, which only group members put into frames of rumors. A node sends them
- * only to a subscriber whose last Ack had {@link READS_RECEIPTS}. See docs/protocol/topics.md. Sans-I/O.
+ * only to a subscriber whose last Ack said that it understands them, with the flag {@link READS_RECEIPTS}. See
+ * docs/protocol/topics.md. Sans-I/O.
  *
  * A Receipt tells an author that the sender has stored the author's messages. Its body is the id of the last one that
  * arrived (16 bytes), followed by content that the group defines.

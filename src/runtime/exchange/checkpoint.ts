@@ -16,7 +16,10 @@ import type { TableImage } from './rumor-table.ts';
 
 export interface Checkpoint {
   readonly table: TableImage;
-  /** The number of the newest rumor that arrived while the topic was not open to everybody: `RumorLog.privateTo`. */
+  /**
+   * The number of the newest rumor that arrived while the topic was restricted to some peers, by a `tell` other than
+   * `anybody`. A new subscriber is sent recent rumors only from after this number.
+   */
   readonly privateTo: number;
   /**
    * The number of peer indexes (columns of the rumor table) that were in use. The table records each rumor's sender as

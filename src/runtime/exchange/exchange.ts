@@ -115,8 +115,8 @@ export interface ExchangeConfig extends LogConfig, SenderConfig {
 const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
 /**
- * While a node hides who sent each rumor (`Exchange.isDiscreet`), it erases a rumor's senders from RAM after one to two
- * times this interval.
+ * While proxy passing is on (`Exchange.isDiscreet`), a node hides authors by erasing from RAM which peers sent it each
+ * rumor. It does so after one to two times this interval.
  */
 const DISCREET_MS = 120_000;
 /**
@@ -135,7 +135,10 @@ export class Exchange<Rumor extends RelayTerms> {
   maxRelayHops = 14;
   /** While true, no rumor is sent to any peer. The gossip config `hops: 0` sets this flag. */
   isSilent = false;
-  /** Hides who sent each rumor: while true, the journal does not record the sender, and RAM forgets it in minutes. */
+  /**
+   * True while proxy passing is on. To hide authors, the journal then does not record which peer sent each rumor, and
+   * that information is erased from RAM within minutes.
+   */
   isDiscreet = false;
   readonly #port: ExchangeIo<Rumor>;
   readonly #offerFromBytes: number;
@@ -168,9 +171,9 @@ export class Exchange<Rumor extends RelayTerms> {
    */
   readonly #delayed = new Map<number, number>();
   /**
-   * While the node hides senders ({@link isDiscreet}), it periodically erases from RAM which peer sent each rumor. The
-   * senders of the rumors up to number `#forgotten` are erased already. The next pass runs at `#forgetAtMs`, and covers
-   * the rumors up to number `#nextForgotten`.
+   * While proxy passing is on ({@link isDiscreet}), the node hides authors by periodically erasing from RAM which peer
+   * sent each rumor. The senders of the rumors up to number `#forgotten` are erased already. The next pass runs at
+   * `#forgetAtMs`, and covers the rumors up to number `#nextForgotten`.
    */
   #forgotten = 0;
   #nextForgotten = 0;
@@ -339,7 +342,10 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#forgetIfUnused(from);
   }
 
-  /** Counts, for each subscriber that has any, the unacknowledged rumors up to number `last`. */
+  /**
+   * Counts the rumors that each subscriber has not acknowledged, among those up to number `last` in the topic's log.
+   * Subscribers with none are left out.
+   */
   unacknowledged(last: number): ReadonlyMap<Peer, number> {
     const told = this.isSilent ? [] : [...this.#peers.all()].filter(({ isSubscriber: isTold }) => isTold);
     const counts = told.map((peer) => [peer, this.#peers.unacknowledged(peer, last)] as const);
@@ -435,7 +441,10 @@ export class Exchange<Rumor extends RelayTerms> {
     }
   }
 
-  /** Whether most of a peer's recent traffic is spam. Call it after {@link receive}. */
+  /**
+   * Whether a peer has lately sent mostly spam: rumors that fail the app's schema, or that it had sent before. Call it
+   * after {@link receive}.
+   */
   isUseless(peer: Peer): boolean {
     return this.#spam.isUseless(peer);
   }
@@ -552,8 +561,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Copies a rumor to the end of the journal.
-   * @returns `false` while the rumor is being loaded: call this again
+   * Copies a rumor to the end of the journal, so that it survives the deletion of the journal's oldest segment.
+   * @returns `false` while the rumor is still being read from disk: call this again
    */
   rewrite(number: number): boolean {
     const slot = this.#rumors.slotOf(number);
@@ -671,7 +680,8 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /** Handles a duplicate: the peer sent or offered a rumor that is already in the topic's log. */
   #onCopy(from: Peer, slot: number, hops: number): void {
-    // If the rumor's senders were erased already, the next pass must erase this one, too.
+    // Under proxy passing, a periodic sweep erases from RAM which peers sent each rumor. If it has already passed this
+    // rumor, move it back, so that it erases this new sender too.
     this.#forgotten = Math.min(this.#forgotten, this.#rumors.numbers[slot]! - 1);
     this.#peers.countCopy(from, slot);
     this.#noteSender(from, slot, hops, true);
@@ -707,8 +717,8 @@ export class Exchange<Rumor extends RelayTerms> {
     );
     this.#rumors.unread[slot] = rumor;
     // If this node had to request the rumor, its own subscribers may already have it, so they should get an Offer
-    // instead of the whole rumor. A rumor whose forwarding was delayed is offered first, so this one is given a delay
-    // too, even if of 0 ms.
+    // instead of the whole rumor. Large rumors always go out as Offers. A small one does if it passes through the queue
+    // of delayed rumors, so it is put there, even with a delay of 0 ms.
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;
@@ -824,8 +834,8 @@ export class Exchange<Rumor extends RelayTerms> {
 
   #saveCursors(): void {
     for (const peer of this.#peers.all()) {
-      // A rumor whose remaining hops were raised must be offered again, even after a restart, so the saved cursor stays
-      // before it.
+      // If a duplicate has given a rumor more hops, the rumor must be offered to peers again, even after a restart. So
+      // each pal's saved cursor stays before that rumor.
       const cursor = Math.min(peer.cursor, this.#extendedFrom - 1);
       if (peer.hasMoved(cursor)) this.#log.entries.cursor(peer.id, peer.column, (peer.savedCursor = cursor));
     }

@@ -9,8 +9,8 @@
 const CHECK_INTERVAL_MS = 60_000;
 /**
  * A free rider is a neighbour that receives rumors but hardly forwards any. This node judges a neighbour only after
- * this many new rumors (our choice). That is enough to tell them apart: a correct neighbour sends about 13 of 16
- * rumors, and a free rider fewer than 2.
+ * receiving this many new rumors from all peers together (our choice). That is enough: counting duplicates, a correct
+ * neighbour sends this node about 13 of those 16, and a free rider fewer than 2.
  */
 const JUDGE_AFTER = 16;
 /**
@@ -46,7 +46,7 @@ export class FreeRiderDetector<Neighbour> {
   /**
    * @param heard the number of new rumors received so far
    * @param all lists the neighbours, oldest first. Called at most once a minute
-   * @returns the neighbours that forward almost nothing, if too few others do forward
+   * @returns the neighbours that forward almost nothing, but none while at least three others (`ENOUGH`) do forward
    */
   find(nowMs: number, heard: number, all: () => readonly Contribution<Neighbour>[]): readonly Neighbour[] {
     if (nowMs < this.#nextMs) return [];

@@ -4,9 +4,10 @@
  * the log and every frame.
  *
  *     0  u8   kind
- *     1  u8   Rumor and Offer: the hops that the rumor has left at this node (its reach), and {@link STAYS}
+ *     1  u8   Rumor and Offer: the hops that the rumor has left at this node (its reach), and the flag
+ *             {@link STAYS} if it is never forwarded
  *     2  u16  Rumor: the sender's index in the rumor table, plus 1; Cursor: the pal's index there;
- *             Number: 1 if anybody could hear the rumors after it
+ *             Number: 1 if any peer was allowed to receive the rumors after it (`tell: 'anybody'`)
  *     4  u32  bytes of the rest
  *     8  Rumor and Offer: 16 bytes of id, then the body. All others: a number, f64, then the rest
  *
@@ -199,7 +200,8 @@ export class JournalEntries {
 }
 
 /**
- * Cancels a Rumor entry that is not on disk yet, by changing its kind to `VOID`, which recovery skips.
+ * Cancels a Rumor entry that is not on disk yet, when the event that published the rumor has failed. It changes its
+ * kind to `VOID`, which recovery skips.
  * @param record as {@link JournalEntries.rumor} returned it
  */
 export function withdraw(record: Uint8Array): void {
@@ -225,11 +227,14 @@ export interface EntryReader {
    * @param stays whether the rumor is never forwarded
    */
   rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;
-  /** Reports a rumor that was cancelled before it reached the disk. Its number in the topic's log stays unused. */
+  /**
+   * Reports a rumor that was cancelled before it reached the disk, because the event that published it failed. Its
+   * number in the topic's log stays unused.
+   */
   skipped(): void;
   /**
    * Receives a Number entry, which states the next rumor's number in the topic's log, its arrival time in seconds, and
-   * whether the topic was open to everybody then.
+   * whether any peer was allowed to receive the topic's rumors then (`tell: 'anybody'`).
    */
   number(number: number, second: number, isPublic: boolean): void;
   /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */

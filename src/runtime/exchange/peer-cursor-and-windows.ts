@@ -50,7 +50,7 @@ export class Peer {
   isSubscribedTo = false;
   /** Backpressure: the link to the peer is full. */
   isStalled = false;
-  /** The peer has every rumor up to this number that it is meant to receive. */
+  /** The peer's position in the topic's numbered log: up to here, it has every rumor that it is meant to receive. */
   cursor: number;
   /** The last value of {@link cursor} that was written to the journal. */
   savedCursor: number = -Infinity;

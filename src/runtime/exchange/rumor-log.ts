@@ -99,7 +99,7 @@ export class RumorLog<Rumor> {
   /**
    * Whether the journal needs an entry that states the next rumor's number in the topic's log. Without one, recovery
    * counts on from the previous rumor. Each write has such an entry before its first rumor, since earlier writes may be
-   * truncated.
+   * deleted with the journal's oldest segment.
    */
   #isNumberDue = true;
   #second = 0;
@@ -111,7 +111,10 @@ export class RumorLog<Rumor> {
   /** The number of the oldest rumor whose bytes may be cached in RAM. `#bytesInRam` is the size of that cache. */
   #oldestInRam = 1;
   #bytesInRam = 0;
-  /** Records loaded from the journal, by rumor number. `undefined` while loading, and empty if the record is gone. */
+  /**
+   * Encoded rumors that were read back from the journal, by their number in the topic's log. A value is `undefined`
+   * while the read is in progress, and empty if the journal no longer has the rumor.
+   */
   readonly #loaded = new Map<number, Uint8Array | undefined>();
 
   constructor(config: LogConfig, key: RumorHashKey, port: LogPort) {
@@ -135,9 +138,9 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Appends a rumor.
-   * @returns its slot
-   * @throws RangeError when too much waits for the disk
+   * Appends a rumor to the topic's log.
+   * @returns its slot in the rumor table
+   * @throws RangeError if too many bytes of rumors are waiting to be written to disk
    */
   add(
     id: Uint8Array,
@@ -166,8 +169,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Appends a rumor to the journal again, because its old entry is about to be truncated. Get `record` from
-   * {@link read}.
+   * Appends a rumor to the journal again, because the segment with its old entry is about to be deleted. Get `record`
+   * from {@link read}.
    */
   rewrite(slot: number, record: Uint8Array): void {
     const { numbers, seconds } = this.rumors;
@@ -297,8 +300,8 @@ export class RumorLog<Rumor> {
     if (offset === checkpoint.offset) return true;
     for (let slot = 0; slot < rumors.capacity; slot += 1)
       if (!isWithin(spans, rumors.positions[slot]!)) rumors.drop(slot);
-    // The loaded checkpoint listed rumors that the journal no longer has. Force a new one, so that later recoveries
-    // need not search the table for those rumors again.
+    // The loaded checkpoint listed rumors that the journal no longer has. Force a new checkpoint, so that later
+    // recoveries need not search the rumor table for those rumors again.
     this.sinceCheckpoint = Infinity;
     return true;
   }
@@ -350,7 +353,10 @@ export class RumorLog<Rumor> {
     this.#oldestInRam = this.rumors.last + 1;
   }
 
-  /** During recovery, skips the number of a rumor that was cancelled before it reached the disk. */
+  /**
+   * During recovery, skips the number of a rumor that was cancelled before it reached the disk, because the event that
+   * published it failed.
+   */
   skip(): void {
     this.rumors.last += 1;
   }
@@ -424,7 +430,7 @@ export class RumorLog<Rumor> {
     this.#bytesInRam -= sizes[slot]!;
   }
 
-  /** Evicts the oldest records from RAM until the cache fits `maxBytes`. Unwritten records stay. */
+  /** Evicts the bytes of the oldest rumors from RAM until the cache fits `maxBytes`. Rumors not yet on disk stay. */
   #trim(): void {
     const { rumors } = this;
     while (this.#bytesInRam > this.#config.maxBytes && this.#oldestInRam <= this.written) {
