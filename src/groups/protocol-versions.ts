@@ -26,7 +26,10 @@ export interface GroupProtocol {
   readonly load: (() => Promise<void>) | undefined;
   /** The code for roles, if this version has them. */
   readonly roles?: RolesImplementation;
-  /** Makes an empty membership log with this version's rules. Call {@link load} before. */
+  /**
+   * Makes an empty membership log with this version's rules. The code of those rules may load on demand, so await
+   * {@link load} first.
+   */
   membership(our: PeerId, creator: PeerId): MembershipLog;
   /** The format of stored messages. */
   readonly messages: MessageCodec;
@@ -38,11 +41,14 @@ export interface GroupProtocol {
   /** The replicas that anti-entropy transfers ahead of all others, in this order. */
   readonly firstReplicas: readonly string[];
   /**
-   * The purpose tag written into a group invite link that also makes the newcomer a pal. A release that does not know
-   * the tag asks its user to update.
+   * The value by which an invite link says that it leads into a group of this version, if the link also makes the
+   * newcomer a pal. A release that does not know the value asks its user to update.
    */
   readonly invitePurpose: 'group' | 'group-v3' | undefined;
-  /** True if a group of this version (v1) is upgraded by a message with a fixed text, which `group.renew` sends. */
+  /**
+   * True for v1, which has no `upgrade` statement. Instead, `group.renew` announces the upgrade by an ordinary chat
+   * message with a fixed text (`UPGRADE_TEXT`).
+   */
   readonly isSuperseded: boolean;
   /** True if an `upgrade` statement upgrades a group of this version to the newest one. */
   readonly isUpgradable: boolean;
@@ -52,7 +58,9 @@ export interface GroupProtocol {
   readonly successor: number;
   /** True if a message sorts by its wall-clock time. Otherwise it has a Lamport timestamp beside that time. */
   readonly ordersByTime: boolean;
-  /** Messages can be edited and taken back, and members replicate the tombstones. */
+  /**
+   * Messages can be edited and taken back, and members go on replicating take-backs that the message log has dropped.
+   */
   readonly hasEdits: boolean;
   /**
    * A message that was copied from another group can name its original by hash, so that duplicate copies are
@@ -119,8 +127,8 @@ const V2: GroupProtocol = {
   load: loadLegacyRules,
   membership: (our, creator) => new legacyRules.V2MembershipLog(our, creator),
   messages: COUNTED_MESSAGES,
-  // The replica `more` has the v1 statements of an upgraded group, which must arrive ahead of the v2 statements in
-  // `roll` that build on them.
+  // Two replicas hold the membership statements. In an upgraded group, `more` has those from v1, which must arrive
+  // first because the v2 statements, in `roll`, build on them.
   firstReplicas: ['more', 'roll', 'secrets'],
   invitePurpose: 'group',
   isSuperseded: false,

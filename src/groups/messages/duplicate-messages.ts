@@ -8,26 +8,27 @@ import type { Entry } from './message-log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
 /**
- * The most duplicates of one message that are recognised. Each device of a person may sign the message again, so this
- * is as many as a person can have devices.
+ * The most duplicates of one message that are recognised. When one group is merged into another, each device of a
+ * person may sign that person's messages again in the new group. So this is as many as a person can have devices.
  */
 const MAX_COPIES = 32;
 /**
- * The separator in `id#hash`, the reference by which a message that was signed again after a fork names its original.
+ * If a device has accidentally given two messages the same id (a fork of its log), it signs both again under new ids.
+ * Each new message names its original as `id#hash`, with this separator.
  */
 const SEPARATOR = '#';
 
 /**
- * The `origin` by which a copy names its forked original. After a fork two messages have the same id, so the origin has
- * the original's hash, too.
+ * Builds the reference `id#hash` to a message whose id its author has accidentally used twice (a fork of the author's
+ * log). The author repairs that by signing the message again under a new id, with this reference in the field `origin`.
  */
 export function forkOrigin({ author, number, signed }: Entry): string {
   return idOf(author, number) + SEPARATOR + hashOfMessage(signed);
 }
 
 /**
- * Splits an `origin`, the reference by which a re-signed message names its original, into the original's id and, after
- * a fork, its hash.
+ * A message that repeats an earlier one under a new id names the original in its field `origin`. This splits that field
+ * into the original's id and, if its author has accidentally used that id twice, its hash.
  */
 export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
   return origin.split(SEPARATOR, 2) as [string, string?];
@@ -35,13 +36,14 @@ export function partsOfOrigin(origin: string): readonly [id: string, hash?: stri
 
 export class DuplicateMessages {
   /**
-   * The messages that are re-signed copies of the same original, by their reference to it (`origin`). A dropped copy
-   * stays listed while another is stored, so that a hidden duplicate does not appear in its place.
+   * Messages that were signed again under new ids, as in a merge of groups, listed by the original that they repeat
+   * (their field `origin`). The app sees only one message of each list. A message that the log has dropped stays listed
+   * while another is stored, so that a hidden duplicate does not appear in its place.
    */
   readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
   /**
-   * After a fork one id names several versions of a message, and the author signs each again under a new id. This maps
-   * the forked id to the references (`origin`) by which those new messages name their versions.
+   * If a device has accidentally given several messages the same id, it signs each again under a new id. This maps the
+   * reused id to the references (`id#hash`) by which the new messages name their originals.
    */
   readonly #forks = new Map<string, Set<string>>();
   readonly #isSamePerson: (one: PeerId, other: PeerId) => boolean;
@@ -77,8 +79,8 @@ export class DuplicateMessages {
   }
 
   /**
-   * Whether this entry is hidden because the same message was signed more than once, and another of its copies is
-   * shown.
+   * Whether to hide this entry from the app as a duplicate. A person's devices may sign the same message several times
+   * under different ids, as in a merge of groups, and the app sees only one of them.
    */
   isHidden(id: string, entry: Entry): boolean {
     if (this.#byOrigin.size === 0) return false;
@@ -87,16 +89,19 @@ export class DuplicateMessages {
   }
 
   /**
-   * The ids by which an edit or a take-back may refer to this message: its own, and if it is a re-signed copy, those of
-   * its duplicates and its original. A take-back that was written in a group before that was merged into this one knows
-   * only the original.
+   * The ids by which an edit or a take-back may refer to this message. One is its own. If it repeats an earlier message
+   * under a new id, as after a merge of groups, the others are those of the original and of its other duplicates. A
+   * take-back that was written before the merge knows only the original's id.
    */
   idsOf(id: string, entry: Entry): readonly string[] {
     if (entry.origin === undefined) return [id];
     return [id, ...this.#copiesOf(entry, entry.origin), forkedIdOf(entry) ?? id, entry.origin];
   }
 
-  /** The ids of the other entries whose display may change when this entry arrives or changes. */
+  /**
+   * The ids of the other entries that are the same message as this one, signed under another id. When this entry
+   * arrives or changes, they may have to be hidden from the app, shown, or updated.
+   */
   affectedBy(id: string, entry: Entry | undefined): readonly string[] {
     if (this.#byOrigin.size === 0) return [];
     const copies = [id, ...(this.#forks.get(id) ?? [])].flatMap((origin) => this.#byOrigin.get(origin)?.entries ?? []);
@@ -110,7 +115,10 @@ export class DuplicateMessages {
   }
 }
 
-/** If the entry was signed again to repair a fork, the id of its original. Only the original's author can do that. */
+/**
+ * A device that has accidentally given two messages the same id signs both again under new ids. If the entry is such a
+ * replacement, this returns the reused id. A device can replace only its own messages in this way.
+ */
 export function forkedIdOf({ author, origin }: Entry): string | undefined {
   return origin?.startsWith(`${author}/`) === true ? partsOfOrigin(origin)[0] : undefined;
 }

@@ -2,8 +2,8 @@
  * Repairs a fork of this device's own log, which is accidental equivocation (docs/protocol/forks.md). A node that
  * unknowingly runs on an outdated copy of its data reuses sequence numbers, which version vectors do not reveal. So a
  * member's anti-entropy `hello` to a device includes the hash of that device's last message. On a mismatch the device
- * fetches their versions, and signs both again under new numbers, as copies that replace the originals
- * (`duplicate-messages.ts`).
+ * fetches the messages that the members hold under the reused numbers. It signs those and its own conflicting messages
+ * again under new numbers, and the new messages replace the originals (`duplicate-messages.ts`).
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -17,7 +17,10 @@ import type { AskedReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';
 import type { MessageCodec } from './wire.ts';
 
-/** The name of the replica through which a device fetches the members' versions of its forked messages. */
+/**
+ * If this device has accidentally used sequence numbers twice (a fork of its log), it fetches the messages that other
+ * members hold under those numbers. This is the replica name of that anti-entropy request.
+ */
 export const FORK = 'fork';
 /**
  * The database key under which a member saves the last sequence number before a broken link in an author's hash chain.
@@ -45,7 +48,10 @@ export interface ForksPort {
   /** Called once a fork is proven. This device must then skip all sequence numbers that members may have seen. */
   forked(): void;
   append(fields: MessageFields): void;
-  /** Asks the neighbours for their versions of this device's forked messages, through the replica {@link FORK}. */
+  /**
+   * Asks the neighbours for the messages that they hold under sequence numbers which this device seems to have used
+   * twice. The request is an anti-entropy `want` for the replica {@link FORK}.
+   */
   ask(): void;
 }
 
@@ -61,7 +67,10 @@ export class ForkRepair implements AskedReplica {
    * fetched at its end.
    */
   #isDue = false;
-  /** True if a member has sent back one of this device's edits or take-backs, which may need signing again. */
+  /**
+   * True if anti-entropy has just restored an edit or a take-back that this device wrote and then lost. If its target
+   * has since been signed again under a new id, to repair a fork, it must be signed again with that id.
+   */
   #hasChanges = false;
 
   constructor(port: ForksPort) {
@@ -99,8 +108,9 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * Detects a fork when a member sends back one of this device's own messages that does not link to the stored one
-   * before it. Call it with each message of a delta, once it is stored.
+   * Detects that this device has used a sequence number twice (a fork of its log). The sign is that a member sends it
+   * one of its own lost messages, whose hash of the previous message does not match the one stored here. Call it with
+   * each message of an anti-entropy delta, once that is stored.
    */
   returned(entry: Entry): void {
     const { our, log } = this.#port;
@@ -112,7 +122,11 @@ export class ForkRepair implements AskedReplica {
     this.#isDue = true;
   }
 
-  /** Starts the repairs that this event has shown to be needed. Call it at the end of each event. */
+  /**
+   * Call it at the end of each event. If the event suggested that this device has used a sequence number twice, it asks
+   * the neighbours for the conflicting messages. It also signs again the edits and take-backs whose targets got new ids
+   * in an earlier repair.
+   */
   act(): void {
     if (this.#hasChanges) this.#copyChanges();
     if (this.#isDue) this.#port.ask();
@@ -158,8 +172,8 @@ export class ForkRepair implements AskedReplica {
         ? []
         : [[theirs, ours] as const];
     });
-    // Both versions of each forked message are signed again under new numbers. The version that members hold goes
-    // first, since it was written before the one in this device's log.
+    // Each pair is two messages to which this device gave the same sequence number. Both are signed again under new
+    // numbers. The one that other members hold goes first, since it was written before the one in this device's log.
     const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
       ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHashOfMessage(signed)),
     );
@@ -171,8 +185,8 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * Signs this device's edits and take-backs of forked messages again. Both versions of a forked message have been
-   * re-signed under new ids, and each change must name the new id of the version that it was written for.
+   * Where this device gave two messages the same id, it has signed both again under new ids. This signs its edits and
+   * take-backs of those messages again, too, each with the new id of the message that it was written for.
    * @param forked entries that are themselves one of two versions with the same sequence number
    */
   #copyChanges(forked: readonly Entry[] = []): void {
@@ -195,8 +209,8 @@ export class ForkRepair implements AskedReplica {
   #copy(entry: Entry, changes: MessageFields['changes'] = entry.changes): void {
     // The entry is decoded anew, since the app may have mutated the object in its history.
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
-    // An erased message has no content to copy. Its take-back is copied instead, so that the message is not repaired
-    // again.
+    // The entry is signed again under a new sequence number, because its own was used twice. If it was erased, it has
+    // no content, so its take-back is signed instead. That records the entry as replaced, so the next repair skips it.
     this.#port.append({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
   }
 
@@ -214,7 +228,10 @@ export class ForkRepair implements AskedReplica {
     return this.#port.log.entriesBy(this.#port.our);
   }
 
-  /** The hashes of the forked messages that this device has already signed again under new sequence numbers. */
+  /**
+   * The hashes of the messages whose sequence numbers this device used twice, and that it has already signed again
+   * under new numbers.
+   */
   get #copied(): readonly string[] {
     return this.#ours.flatMap((entry) =>
       forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? []),

@@ -5,7 +5,7 @@ import type { Entry } from './message-log.ts';
 /** Messages of one author under one saved key: a block, or a single message. */
 export interface SavedRun {
   readonly author: PeerId;
-  /** The mean size of one message, in bytes. */
+  /** The mean size in bytes of the messages that are saved together under one database key. */
   readonly size: number;
   read(author: PeerId, number: number): Entry;
 }

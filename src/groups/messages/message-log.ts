@@ -19,8 +19,8 @@ export interface MessageChange {
   /** The hash of the message that is edited or taken back, or a prefix of that hash. */
   readonly hash?: string;
   /**
-   * If the target message is a re-signed copy, its reference to the original, so that the change applies to all other
-   * copies of that original, too. Since group protocol v3.
+   * Set if the message that is edited or taken back repeats an earlier one under a new id, as after a merge of groups.
+   * It identifies that original, so that the change also applies to its other duplicates. Since group protocol v3.
    */
   readonly origin?: string;
 }
@@ -33,8 +33,9 @@ export interface MessageFields {
   readonly data: unknown;
   readonly changes?: MessageChange | undefined;
   /**
-   * Set on a message that was signed again after a fork or a merge of groups: names the original. Of one person's
-   * copies with the same origin, the app sees only one.
+   * Set on a message that repeats an earlier one under a new id, and identifies that original. This happens in a merge
+   * of groups, and when a device has accidentally used an id twice. Of one person's messages with the same `origin`,
+   * the app sees only one.
    */
   readonly origin?: string | undefined;
   /** The sequence number of the author's last app entry before this one, if there is any. See `app-entry-log.ts`. */
@@ -109,8 +110,8 @@ export interface Entry extends MessageFields {
   /** Set if the content is erased: the take-back that stands in its place. Then `data` is `null`. */
   readonly takeBack?: Entry | undefined;
   /**
-   * True if the message's signed header is valid but its content does not match the header, as when the content was
-   * zeroed at a keeper. Such an entry is never stored.
+   * True if the message's signed header is valid but its content does not match the header, as when the message was
+   * taken back and its content overwritten with zeros at a keeper. Such an entry is never stored.
    */
   readonly isBlank?: boolean;
   /** The size on disk in bytes. It is set for entries restored from disk, and spares decoding them. */
@@ -131,7 +132,7 @@ type Range = readonly [from: number, to: number];
 interface Line {
   readonly floor: number;
   readonly high: number;
-  /** The missing ranges, in ascending order. */
+  /** The ranges of the author's sequence numbers whose messages are missing, in ascending order. */
   readonly gaps: readonly Range[];
 }
 
@@ -171,13 +172,13 @@ export class MessageLog {
   bytes = 0;
   #last = 0;
   /**
-   * True if the log has a message that release 8aa7245 cannot read, so that nodes of that release need a filtered
-   * summary.
+   * True if the log has a message that release 8aa7245 cannot read, so that the version vector for nodes of that
+   * release must list such messages as missing.
    */
   hasExtended = false;
   /**
-   * How many of an author's messages have arrived without content, and wait for their take-back. Each is a gap
-   * meanwhile, and raises the limit `MAX_GAPS` by one.
+   * How many of an author's messages have arrived with their content missing, as after redaction at a keeper. Until its
+   * take-back arrives, each is a gap in the author's sequence numbers, and is exempt from the limit on gaps.
    */
   blanksOf: (author: PeerId) => number = () => 0;
 
@@ -240,7 +241,7 @@ export class MessageLog {
    * Adds an entry.
    * @param hasRoom if false, an app entry is not stored, and is tracked as missing. Its sequence number still counts as
    *   received, so that the chat after it can arrive
-   * @returns whether the entry is new and counts
+   * @returns whether the entry is new, and the membership rules accept it from its author
    */
   add(entry: Entry, hasRoom: boolean = true): boolean {
     const { author, number } = entry;
@@ -314,8 +315,9 @@ export class MessageLog {
       const isBlock = 'open' in entry;
       const isChat = !isBlock && isApp?.(entry) !== true;
       const end = isBlock ? number + BLOCK - 1 : number;
-      // Each entry names its author's previous app entry, which reveals missing ones. An entry right after a stored app
-      // entry can only name that stored entry, so it need not be decoded.
+      // Each entry has the sequence number of its author's previous app entry, from which missing app entries are
+      // detected. Reading that field means decoding the entry. That is skipped right after a stored app entry, where
+      // the field can only point to that stored entry.
       if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
       if (isBlock) blocks.push(entry);
       else if (!isChat) apps.push(entry);
@@ -323,8 +325,9 @@ export class MessageLog {
       if (end <= line.high) continue;
       if (number > line.high + 1) {
         gaps.push([line.high + 1, number - 1]);
-        // A device that ran on an outdated copy of its data skips numbers, and its Lamport clock goes back. So the
-        // highest timestamp may be that of the entry before a gap.
+        // Lamport timestamps normally rise with sequence numbers. But a device whose data was reset to an older state
+        // skips sequence numbers, and continues with a lower timestamp. So the entry before a gap may have the highest
+        // one.
         this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)));
       }
       line.high = end;
@@ -376,8 +379,8 @@ export class MessageLog {
       const sizes = [...people.values()].map((each) => each.reduce((sum, line) => sum + sizeOf(line), 0));
       const most = Math.max(...sizes);
       const lines = [...people.values()].filter((_, i) => sizes[i] === most).flat();
-      // The person who takes up the most of the log loses the oldest message among all their devices. Choosing a device
-      // first could evict that device's only message before it has been sent.
+      // Evict the oldest message among all devices of the person who takes up the most of the log. Choosing one of that
+      // person's devices first could evict the device's only message, which may be new and not even sent yet.
       const line = maxBy(lines, ({ entries }) => -(entries[0]?.order ?? Infinity))!;
       const oldest = line.entries.shift()!;
       raise(line, Math.max(line.floor, oldest.number));
@@ -423,7 +426,11 @@ export class MessageLog {
     return dropped;
   }
 
-  /** The version vector. @param isLegacy true for release 8aa7245: messages that it cannot read are gaps */
+  /**
+   * The log's version vector, which is its summary in anti-entropy.
+   * @param isLegacy true if it is for a node of release 8aa7245. Messages that such a node cannot read are then listed
+   *   as missing
+   */
   summary(isLegacy: boolean = false): VersionVector {
     let room = MAX_SUMMARY_GAPS;
     return Object.fromEntries(
@@ -437,8 +444,8 @@ export class MessageLog {
   }
 
   /**
-   * The element of the version vector for one author. It has all the author's gaps, while the full vector limits the
-   * gaps of all authors together.
+   * The element of the version vector for one author. It lists all ranges of that author's messages that are missing
+   * here. The full vector may omit some, since it limits the number of such ranges for all authors together.
    */
   lineOf(author: PeerId): readonly number[] | undefined {
     const line = this.#lines.get(author);
@@ -487,8 +494,8 @@ export class MessageLog {
   }
 
   /**
-   * The summary to record for a receiver of a delta that was cut at `maxBytes`: this log's version vector, without the
-   * messages that did not fit. `undefined` if all messages that the receiver lacks fit.
+   * The version vector that a receiver, such as a keeper, has after a delta that was cut at `maxBytes`: this log's own,
+   * without the messages that did not fit. `undefined` if all messages that the receiver lacks fit.
    */
   summaryAfter(theirs: unknown, maxBytes: number): VersionVector | undefined {
     const rest = this.missing(theirs, Infinity).slice(this.missing(theirs, maxBytes).length);
@@ -580,7 +587,7 @@ function isLeft([from, to]: Range, gaps: readonly Range[]): boolean {
   return next <= to;
 }
 
-/** Parses the version vector of a peer. Malformed lines are skipped. */
+/** Parses the version vector of a peer. An author whose element is malformed is skipped. */
 function linesOf(summary: unknown): ReadonlyMap<PeerId, Line> {
   const lines = new Map<PeerId, Line>();
   if (typeof summary !== 'object' || summary === null) return lines;

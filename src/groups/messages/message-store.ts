@@ -37,13 +37,16 @@ const STILL_FITS = 0.8;
  */
 const MIN_RETAINED_BYTES: number = 64 * 1_024;
 
-/** The group's saved values, and the contexts of its signatures. */
+/** The group's saved values, and the domain-separation prefixes (`contexts`) under which its messages are signed. */
 interface Stored {
   readonly saved: ReadonlyMap<string, unknown>;
   readonly contexts: readonly Uint8Array[];
   /** The most bytes that the group may have on disk. */
   readonly maxSavedBytes: number;
-  /** Called when the set of tombstones has changed. */
+  /**
+   * Called after a change of the tombstones: the take-backs that the message log has dropped, and that members go on
+   * replicating.
+   */
   tombstonesChanged(): void;
   /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
@@ -136,11 +139,15 @@ export class MessageStore {
     });
   }
 
-  /** All entries that the app may read, tombstones included. Each author's are sorted by number. */
+  /**
+   * All entries that the app may read, including the take-backs that are retained outside the message log (tombstones).
+   * Each author's are sorted by number.
+   */
   get entries(): readonly Entry[] {
     const all = this.#log.entries;
-    // Filtering decodes every entry, which takes longer than all else in opening a group. So it is skipped unless an
-    // entry may be unreadable.
+    // Entries that this release cannot parse are hidden from the app. Finding them means decoding every entry, which
+    // takes longer than all else in opening a group. So it is skipped if the log has only messages that even release
+    // 8aa7245 can read.
     const entries = this.#log.hasExtended ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
     const more = this.tombstones.entries.filter(({ author, number }) => this.#log.get(author, number) === undefined);
     if (more.length === 0) return entries;
@@ -158,7 +165,11 @@ export class MessageStore {
     this.#prune();
   }
 
-  /** Warns the app that the device has run out of disk quota. @returns lower retention limits, which still fit */
+  /**
+   * Warns the app that the device has run out of disk quota.
+   * @returns new retention limits: fewer bytes than the log has now or, if too little would be left, no messages of
+   *   others
+   */
   shrink(): Retention {
     const bytes = Math.floor(this.#log.bytes * STILL_FITS);
     const isFull = bytes < MIN_RETAINED_BYTES || this.#retention.isFull === true;
@@ -218,7 +229,10 @@ export class MessageStore {
     return [...dropped, ...unproven];
   }
 
-  /** Applies the event's take-backs, saves its messages, and reports them. Call it at the end of each event. */
+  /**
+   * Applies the take-backs that the current event has brought, saves its messages, and passes them on to the app. Call
+   * it at the end of each event.
+   */
   flush(): void {
     if (this.#eraser?.flush() === true) {
       // A take-back may be longer than the content that it replaces, so the log may now exceed its retention limit.
@@ -321,7 +335,10 @@ export class MessageStore {
   }
 }
 
-/** Copies a plain entry field by field, ten times faster than a spread. A new field of `Entry` must be listed here. */
+/**
+ * Copies an entry, and adds the time at which this device stored it. The usual fields are copied one by one, which is
+ * ten times faster than a spread. So a new field of `Entry` must be listed here.
+ */
 function seen(given: Entry, seenAt: number): Entry {
   if (isRare(given)) return Object.assign({}, given, { seenAt, follows: undefined });
   const { author, number, at, order, data, link, signed, previousApp, changes } = given;

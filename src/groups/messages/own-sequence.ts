@@ -82,7 +82,10 @@ export class OwnSequence {
   }
 }
 
-/** The highest timestamp that is plausible at this time. */
+/**
+ * The highest timestamp that a member with a correct clock can have written by now: the local time plus the allowed
+ * clock skew. There is no limit if the local clock shows a date before 2023, and so is itself wrong.
+ */
 function limitAt(nowMs: number): number {
   return nowMs < FIRST_GROUP_MS ? Infinity : nowMs + MAX_AHEAD_MS;
 }

@@ -1,7 +1,7 @@
 /**
- * Sends delivery receipts once messages are on this device's disk. An author who is a neighbour, and can read one, gets
- * an unsigned Receipt record in a frame of the topic. For all other authors, a moment later, the core sends its version
- * vector in a `have`, or broadcasts a signed ephemeral message of the kind `got`. I/O adapter.
+ * Sends delivery receipts once messages are on this device's disk. An author who is a neighbour, and whose release
+ * supports it, gets an unsigned Receipt record over the link. For all other authors, a moment later, the core sends its
+ * version vector in a `have`, or broadcasts a signed ephemeral message of the kind `got`. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -25,13 +25,17 @@ export interface ReceiptSenderPort {
    * It is `undefined` if the author gets no receipt, or has other devices, which need a signed broadcast.
    */
   lineFor(author: PeerId): readonly number[] | undefined;
-  /** Has the core send its receipts to these authors. */
+  /**
+   * Asks the group's core to confirm to these authors which of their messages this device has, by an anti-entropy
+   * `have` or a signed broadcast.
+   */
   sendReceipts(authors: readonly PeerId[]): void;
 }
 
 /**
- * The receipts to send, by author: the element of this device's version vector for that author, or `undefined` if the
- * author needs a signed receipt.
+ * The delivery receipts to send, by author: the element of this device's version vector for that author. It is
+ * `undefined` if an unsigned receipt over a link will not do, as for an author with other devices, which need a signed
+ * broadcast.
  */
 export type DueReceipts = ReadonlyMap<PeerId, readonly number[] | undefined>;
 
@@ -72,8 +76,8 @@ export class ReceiptSender {
   }
 
   /**
-   * Notes a lost neighbour. If the last receipt for that neighbour may still have been queued, another is sent through
-   * the core.
+   * Notes a lost neighbour. If the last delivery receipt for it is so recent that it may not have left this device, the
+   * group's core is asked to send another.
    */
   left(peer: PeerId): void {
     const sinceMs = this.#port.clock.now() - (this.#handedMs.get(peer) ?? -Infinity);

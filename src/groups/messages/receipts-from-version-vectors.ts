@@ -23,7 +23,8 @@ export interface ReceiptsPort extends DirectPort {
 /**
  * The unsigned receipt for an author who is a neighbour: the element of this device's version vector for that author.
  * @returns `undefined` if the author has other devices, which need the signed broadcast. Also if this device or the
- *   author is no member, the author speaks only version 1 of anti-entropy, or the group is too large for receipts
+ *   author is no member, the author speaks only version 1 of anti-entropy, or the group has more than
+ *   `MAX_RECEIPT_DEVICES` devices, above which no receipts are sent
  */
 export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
   if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;

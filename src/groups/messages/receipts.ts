@@ -54,7 +54,11 @@ export class Receipts {
     return Object.fromEntries(this.#byPerson);
   }
 
-  /** Merges a person's receipt. @returns for each author whose number rose, the previous and the new number */
+  /**
+   * Merges a person's delivery receipt, which gives for each author the sequence number up to which that person has the
+   * author's messages.
+   * @returns for each author whose number rose, the previous and the new number
+   */
   add(person: PeerId, numbers: ReceiptNumbers): readonly (readonly [author: PeerId, after: number, upTo: number])[] {
     const before = this.#byPerson.get(person) ?? {};
     const advances = (Object.entries(numbers) as [PeerId, number][])

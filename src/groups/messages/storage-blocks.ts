@@ -48,15 +48,15 @@ export class Blocks {
   /** The messages that are saved under a key each, grouped by the database key of their future block. */
   readonly #singles = new Map<string, Singles>();
   /**
-   * The record of the unbuilt block that the last message belonged to. The next message usually belongs to the same
-   * one, which spares building a map key for each.
+   * A one-entry cache for the map of messages that are still saved under a key each, grouped by their future block.
+   * Consecutive messages usually belong to the same block, so this spares building a map key for each.
    */
   #last: Singles | undefined;
   readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
   /**
-   * The blocks that can be built, since all their messages are saved singly and they are small enough. {@link join}
-   * builds them.
+   * The runs of 256 messages that {@link join} will combine into one database value each, a block. All their messages
+   * are present, still under a key each, and together within the size limit for a block.
    */
   readonly #whole: Singles[] = [];
 
@@ -143,7 +143,10 @@ export class Blocks {
     this.#blocks.delete(key);
   }
 
-  /** Saves new bytes for a stored message. This splits its block, so call {@link join} afterwards. */
+  /**
+   * Saves new bytes for a stored message, as after its erasure. If the message is in a block, all messages of that
+   * block go back to a database key each. Call {@link join} afterwards to combine them again.
+   */
   replace(author: PeerId, number: number): void {
     const key = blockKey(author, indexOf(number));
     if (this.#blocks.has(key)) return this.#divide(author, indexOf(number));

@@ -13,12 +13,13 @@ import { listOf } from './wire.ts';
 /** The name of the tombstones' replica in anti-entropy, and the database key under which they are saved. */
 export const TOMBSTONES = 'retractions';
 /**
- * The most tombstones of a group (our choice). This many add 17 KiB to the summary that anti-entropy sends. Past the
- * limit, the person with the most loses the oldest.
+ * The most tombstones, take-backs retained outside the message log, in one group (our choice). This many add 17 KiB to
+ * the summary that anti-entropy sends. Past the limit, the person with the most loses the oldest.
  */
 const MAX_TOMBSTONES = 512;
 /**
- * The largest tombstone under group protocol v2, in bytes. A take-back that hearsay itself writes is half that size.
+ * The largest take-back that is retained outside the message log under group protocol v2, in bytes. A take-back that
+ * hearsay itself writes is half that size.
  */
 const MAX_BYTES = 512;
 /** The largest take-back since group protocol v3, whose hashes are longer, in bytes. */
@@ -30,9 +31,9 @@ export interface TombstonesPort {
   /** Decodes signed entries, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   save(list: readonly Uint8Array[]): void;
-  /** Called with the new tombstones from a member's delta. */
+  /** Called with the new tombstones (take-backs retained outside the message log) that anti-entropy has brought. */
   came(entries: readonly Entry[]): void;
-  /** Called with the tombstones that the limit has evicted. */
+  /** Called with the take-backs that are no longer retained, because there were more than `MAX_TOMBSTONES`. */
   evicted(entries: readonly Entry[]): void;
 }
 
@@ -51,7 +52,10 @@ export class Tombstones implements SetReplica {
     return [...this.#all.values()];
   }
 
-  /** Retains the take-backs among these entries. @returns those that are not evicted at once */
+  /**
+   * Retains the take-backs among these entries outside the message log, as tombstones.
+   * @returns the retained ones, without any that the limit on tombstones has evicted again at once
+   */
   retain(entries: readonly Entry[]): readonly Entry[] {
     const kept = entries.filter(({ changes, signed }) => changes?.isTakenBack === true && fits(signed));
     if (kept.length === 0) return kept;
@@ -86,7 +90,10 @@ export class Tombstones implements SetReplica {
     return added.length > 0;
   }
 
-  /** Evicts one tombstone. The choice is deterministic, so that all members converge on the same set. */
+  /**
+   * Evicts one of the retained take-backs (tombstones), when there are too many. The choice is deterministic, so that
+   * all members converge on the same set.
+   */
   #evictOne(): void {
     const byPerson = new Map<string, (readonly [string, Entry])[]>();
     for (const pair of this.#all) {

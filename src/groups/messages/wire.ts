@@ -79,7 +79,10 @@ export const TIMED_MESSAGES: MessageCodec = {
   signed: (position, fields, sign) => inlineEntry({ ...position, at: position.order }, fields, sign),
 };
 
-/** The format of v2, which adds a Lamport timestamp and the optional {@link MessageFields}. It also reads v1's. */
+/**
+ * The message format of group protocol v2. It extends that of v1 by a Lamport timestamp and optional fields, such as
+ * those of an edit or a take-back. This codec also reads v1 messages.
+ */
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
@@ -130,19 +133,25 @@ export function entryIn(
 }
 
 /**
- * The sort key of a signed Lamport counter. A message with an inflated counter must not sort last for ever. So counters
- * are capped, and messages at the cap sort by their time.
+ * The sort key of a signed Lamport counter. A member could sign a huge counter to make its message sort last for ever.
+ * So counters are capped, and messages at the cap sort by their time.
  */
 function orderOf(count: unknown, at: number): number {
   return isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
 }
 
-/** Gives a new message of group protocol v2 or v3 the sort key that its receivers will compute. */
+/**
+ * Gives a new message of group protocol v2 or v3 the sort key that its receivers will compute: its Lamport timestamp
+ * or, if that has reached the cap, the cap plus its wall-clock time.
+ */
 export function capped(position: Position): Position {
   return { ...position, order: orderOf(position.order, position.at) };
 }
 
-/** Signs a message whose data are among its signed fields. */
+/**
+ * Signs a message in the format of group protocol v1 or v2, where the signature covers the content itself. In v3 it
+ * covers only a hash of the content.
+ */
 function inlineEntry(
   position: Position,
   fields: MessageFields,
@@ -165,8 +174,9 @@ export function ownEntry(position: Position, said: MessageFields, link: Uint8Arr
 }
 
 /**
- * Converts an edit or a take-back to the form of group protocol v2. That has only a prefix of the target's hash, and
- * does not name the original of a target that is a re-signed copy.
+ * Converts an edit or a take-back to the form of group protocol v2. That form has only a prefix of the changed
+ * message's hash. It also lacks the field `origin`, which identifies the original if the changed message repeats an
+ * earlier one under a new id.
  */
 function withShortChange(fields: MessageFields): MessageFields {
   if (fields.changes === undefined) return fields;

@@ -1,6 +1,6 @@
 /**
- * Rate limiting and replay protection for ephemeral messages: a token bucket and a window of numbers for each device.
- * docs/protocol/ephemeral.md has the rules. Sans-I/O.
+ * Rate limiting and replay protection for ephemeral messages: each device has a token bucket, and its messages are
+ * refused if their timestamps are too far behind its latest. docs/protocol/ephemeral.md has the rules. Sans-I/O.
  */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';

@@ -65,7 +65,8 @@ export class EphemeralMessages {
 
   /**
    * Signs, encrypts and broadcasts an ephemeral message.
-   * @returns the timestamp that numbers the message. `undefined` if it cannot be sent, as over the rate limit
+   * @returns the message's timestamp, which also serves as its sequence number. `undefined` if it cannot be sent, as
+   *   when this device has exceeded its rate limit
    * @throws HearsayError `HEARSAY_TOO_LARGE`
    */
   send(kind: string, data: unknown, nowMs: number, isRoutine: boolean = false): number | undefined {
@@ -90,12 +91,16 @@ export class EphemeralMessages {
     return number;
   }
 
-  /** Broadcasts a heartbeat, with the number of this device's last stored message. */
+  /**
+   * Broadcasts a heartbeat, with the sequence number of this device's last entry in the message log, by which members
+   * notice that they have missed one.
+   */
   sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined, nowMs: number): void {
     const { our, sync, maxRumorBytes } = this.#port;
     const heartbeat = this.heartbeats.next(our, status, plan, sync.neighbours);
-    // If the user's status leaves no room for the membership statements, they wait for a later heartbeat. Neighbours
-    // get them by anti-entropy anyway.
+    // A heartbeat carries the user's status, and may carry this device's membership statements. If both together exceed
+    // the size limit of a message, the statements wait for a later heartbeat. Neighbours get them by anti-entropy
+    // anyway.
     const fits = !('statements' in heartbeat) || encodePayload(heartbeat).length + ENVELOPE_BYTES <= maxRumorBytes;
     const isRoutine = plan?.isRoutine === true && !('statements' in heartbeat) && isSame(status, this.#status);
     this.send('here', fits ? heartbeat : { ...heartbeat, statements: undefined }, nowMs, isRoutine);
@@ -139,7 +144,10 @@ export class EphemeralMessages {
     }
   }
 
-  /** False for a message of a removed device, for one over the rate limit, and for a stale one. */
+  /**
+   * Whether to accept an ephemeral message. False if its author was removed or has exceeded its rate limit, or if its
+   * timestamp is so old that it may be a replay.
+   */
   #isWelcome({ author, number }: EphemeralMessage, nowMs: number): boolean {
     const { members } = this.#port;
     // The clocks of unknown authors differ, so the timestamps that number their messages cannot be compared, and only

@@ -5,8 +5,8 @@
  *   - Each heartbeat announces the deadline of the next. The interval grows with the number of online devices, so an
  *     idle group costs each device the same, whatever its size. Release 8aa7245 expects a heartbeat every 10 s, and
  *     while such a device is online, all keep to that.
- *   - A late device is probed, and is offline only if it does not answer. So a browser may throttle the timers of a
- *     hidden tab: messages still wake it.
+ *   - A device whose heartbeat is overdue is asked for one, and is offline only if it does not answer. So a hidden
+ *     browser tab stays online even if its timers are throttled, since messages still wake it.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
@@ -22,17 +22,24 @@ const LEGACY_ALIVE_MS: number = 2.5 * HEARTBEAT_MS;
  * So the whole group sends one heartbeat every 2 s on average, about 10 KB a minute, whatever its size.
  */
 const APART_MS = 2_000;
-/** The longest interval that a heartbeat may announce, in ms: 256 devices need 8.5 minutes. */
+/**
+ * The longest time until its next heartbeat that a device may announce, in ms. The interval grows with the number of
+ * online devices, and is 8.5 minutes in a full group of 256.
+ */
 const MAX_NEXT_MS = 600_000;
 /** The allowance for timers that fire late on a busy machine, in ms (our choice). */
 const JITTER_MS = 1_000;
 /** The grace period after a heartbeat's deadline, in ms. */
 const LATE_MS: number = 2 * JITTER_MS;
-/** The time that a probed device has to answer, in ms: a little less than one tick. */
+/**
+ * A member whose heartbeat is overdue is asked to send one. This is the time that it has to answer before it counts as
+ * offline, in ms: a little less than one tick.
+ */
 export const ANSWER_MS = 4_500;
 /**
- * The most probes in a heartbeat. If more devices are late, this device itself was probably offline, and asks one
- * neighbour for their last heartbeats instead.
+ * A heartbeat can name devices whose own heartbeats are overdue, to ask them for one. This is the most that it names.
+ * If more are overdue, this device itself was probably offline, and asks one neighbour for their last heartbeats
+ * instead.
  */
 const MAX_ASKED = 4;
 /**
@@ -47,14 +54,16 @@ const MAX_DEVICES = 1_024;
 export interface HeartbeatPlan {
   /** The announced deadline of the heartbeat after this one, in ms from now. */
   readonly nextMs: number;
-  /** Late devices to probe. Each answers with a heartbeat. */
+  /**
+   * Devices whose heartbeats are overdue. This device's heartbeat names them, and each that is online answers with one.
+   */
   readonly asks: readonly PeerId[];
   /** True if this device does not know which devices are online. */
   readonly isNew: boolean;
   /**
    * True if the heartbeat is sent only because it is due. Losing such a heartbeat is harmless, since a device that
-   * misses it probes the sender, so it may be sent to neighbours only, without being forwarded. False for the answer to
-   * a probe, and while a device of release 8aa7245 is online, which never probes.
+   * misses it asks the sender for another. So it may be sent to neighbours only, without being forwarded. False for the
+   * answer to such a request, and while a device of release 8aa7245 is online, which never asks.
    */
   readonly isRoutine?: boolean;
 }
@@ -62,11 +71,17 @@ export interface HeartbeatPlan {
 interface LastHeartbeat {
   atMs: number;
   readonly status: unknown;
-  /** The announced interval, in ms. `undefined` for release 8aa7245, which announces none. */
+  /**
+   * The time until the device's next heartbeat, as this one announced it, in ms. `undefined` for a device of release
+   * 8aa7245, which announces none.
+   */
   readonly nextMs: number | undefined;
   /** The time from which the device's next heartbeat is overdue, in ms. */
   lateMs: number;
-  /** When any member first probed the device since this heartbeat, in ms. `undefined` if none has. */
+  /**
+   * When any member first asked the device to send its overdue heartbeat, in ms. `undefined` if none has asked since
+   * the device's last heartbeat.
+   */
   askedMs: number | undefined;
 }
 
@@ -77,10 +92,13 @@ export class FailureDetector {
   /** When this device sent its last heartbeat, and the interval that it announced, in ms. */
   #sentMs: number | undefined;
   #nextMs: number = HEARTBEAT_MS;
-  /** A member has probed this device, so the next heartbeat is an answer. */
+  /** True if a member has missed this device's heartbeat and asked for one, which the next heartbeat answers. */
   #isAsked = false;
   #wasRoutine = false;
-  /** The wall-clock time of the last call, in ms, to detect that the clock was set back. */
+  /**
+   * The wall-clock time that was last passed to this detector, in ms. An earlier time shows that the clock was set
+   * back.
+   */
   #nowMs = -Infinity;
 
   constructor(our: PeerId) {
@@ -122,12 +140,18 @@ export class FailureDetector {
     return heartbeat;
   }
 
-  /** Notes a new neighbour as online. Its `hello` has a status, but announces no interval. */
+  /**
+   * Notes a new neighbour as online. Its anti-entropy `hello` stands in for a heartbeat: it has the user's status,
+   * though it does not say when the next heartbeat is due.
+   */
   met(device: PeerId, status: unknown, nowMs: number): void {
     this.came(device, { status, nextMs: this.#heartbeats.get(device)?.nextMs ?? HEARTBEAT_MS }, nowMs);
   }
 
-  /** Notes that the link to a device has ended. It may still be online, so the next heartbeat probes it. */
+  /**
+   * Notes that the link to a device has ended. It may still be online, so this device's next heartbeat asks it to
+   * answer with a heartbeat of its own.
+   */
   lost(device: PeerId, nowMs: number): void {
     this.#followClock(nowMs);
     const heartbeat = this.#heartbeats.get(device);
@@ -183,7 +207,10 @@ export class FailureDetector {
     return [...this.#heartbeats].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
   }
 
-  /** The latest status among a person's devices. `undefined` if all of them are offline. */
+  /**
+   * A person's status (the value of `group.show`), from the latest heartbeat of any of their online devices.
+   * `undefined` if all of them are offline.
+   */
   statusOf(devices: readonly PeerId[], nowMs: number): { readonly status: unknown } | undefined {
     const heartbeats = devices
       .filter((device) => this.isOnline(device, nowMs))
@@ -208,7 +235,7 @@ export class FailureDetector {
     }
   }
 
-  /** The devices whose heartbeat is overdue, and that no member has probed yet. */
+  /** The devices whose heartbeat is overdue, and that no member has yet asked to send one. */
   #late(nowMs: number): readonly PeerId[] {
     return [...this.#heartbeats].flatMap(([device, { nextMs, lateMs, askedMs }]) =>
       nextMs !== undefined && askedMs === undefined && nowMs >= lateMs ? [device] : [],

@@ -38,7 +38,10 @@ interface StoredHeartbeat {
 export class HeartbeatPayloads {
   readonly #log: MessageLog;
   readonly #members: Pick<MembershipLog, 'members' | 'newest'>;
-  /** The last message numbers that members have claimed in heartbeats since the last tick. */
+  /**
+   * For each member that has sent a heartbeat since the last tick, the sequence number of its newest message, according
+   * to that heartbeat. The next tick checks whether this device lacks any of those messages.
+   */
   readonly #claims = new Map<PeerId, number>();
   /**
    * When the membership statements in each member's heartbeats were last accepted, in ms. The map also reveals a
@@ -100,8 +103,8 @@ export class HeartbeatPayloads {
   /**
    * Notes a member's heartbeat.
    * @returns the member's version of anti-entropy, the membership statements in the heartbeat (at most every few
-   *   seconds), and, if the member has just come online, the neighbour from which it requests everybody's last
-   *   heartbeats
+   *   seconds), and `teller`. A member that has just come online names one of its neighbours there, which is to send it
+   *   the last heartbeats of all online devices
    */
   receive(
     heartbeat: EphemeralMessage,

@@ -11,7 +11,7 @@ import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
  * moves smoothly at 20 steps a second.
  */
 const SHOW_MS = 50;
-/** Bytes reserved for the other fields of a heartbeat, its signature and its encryption. */
+/** The bytes of a heartbeat that the user's status cannot use: those of its other fields, signature and encryption. */
 const HEARTBEAT_BYTES = 1_024;
 /**
  * The levels of nesting that a heartbeat adds around the status, an array and a map. They count against CBOR's depth
@@ -39,7 +39,10 @@ export class OwnStatus {
   shown: unknown = null;
   /** The last status that was sent. It becomes the current one again if sending a newer one fails. */
   #sent: unknown = null;
-  /** Settles when the pause after a heartbeat is over, and any status that was set meanwhile has been sent. */
+  /**
+   * Changes of the user's status are throttled: after one is sent, the next must wait briefly. This settles when that
+   * wait is over, and any status that was set meanwhile has been sent.
+   */
   #pause: Promise<void> | undefined;
 
   constructor(port: OwnStatusPort) {

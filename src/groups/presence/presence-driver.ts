@@ -93,8 +93,8 @@ export class PresenceDriver {
   #send(isNew: boolean): Promise<void> {
     const plan = this.presence.next(isNew, this.#port.clock.now());
     const sent = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
-    // After a heartbeat that announces an arrival, members forget this device's ephemeral state, such as cursors.
-    // Listing this device as offline for a moment makes documents resend it.
+    // When a heartbeat says that this device has just come online, members forget its ephemeral state, such as cursors.
+    // Listing this device as offline for a moment makes its Yjs documents send that state again.
     if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
     return sent;
   }

@@ -1,4 +1,4 @@
-/** Lists the open proposals of a new owner, by person. Sans-I/O. */
+/** Lists the proposals of a new owner that this device's user could still accept, by proposed person. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Proposal } from '../group-types.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -24,8 +24,8 @@ export const openProposalsOf: (members: MembershipLog) => readonly OpenProposal[
 });
 
 /**
- * The open proposals, one for each proposed owner. Of several for one person it is the last, which is also the one that
- * the user accepts by choosing that person.
+ * The proposals of a new owner that the user could still accept, one for each proposed owner. Of several for one person
+ * it is the last, which is also the one that the user accepts by choosing that person.
  */
 export const proposalsOf: (members: MembershipLog) => readonly Proposal[] = memoizedPerState((members) => {
   const pairs = openProposalsOf(members).map(({ statement: _id, ...proposal }) => [proposal.person, proposal] as const);

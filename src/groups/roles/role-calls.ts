@@ -1,4 +1,7 @@
-/** Serves the calls by which an app changes roles: checks the arguments, catches up with online members, and signs. */
+/**
+ * Serves the calls by which an app changes roles: checks the arguments, fetches the latest data from online members,
+ * and signs the membership statements that make the change.
+ */
 import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
@@ -78,8 +81,8 @@ export class RoleCalls {
   }
 
   /**
-   * Catches up with online members before a change of roles: when somebody loses a right, only those of their invites
-   * and removals stay that this device has seen.
+   * Fetches the latest data from online members before a change of roles. A statement that takes a right from a person
+   * keeps valid only those of the person's invites and removals that its signer has seen.
    */
   async #catchUp(id: PeerId): Promise<void> {
     await (await this.#group.departures()).unheard(() => this.#devicesOf(id), true);
@@ -91,7 +94,8 @@ export class RoleCalls {
 
   /**
    * Catches up on a person's messages, since a restriction voids those that this device has not seen.
-   * @param isUrgent goes ahead after a warning if members are offline
+   * @param isUrgent if true, members who are offline cause only a warning, and the restriction goes ahead without the
+   *   messages that they may have
    */
   async #catchUpOn(id: PeerId, isUrgent: boolean): Promise<void> {
     const group = this.#group;

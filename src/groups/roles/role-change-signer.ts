@@ -14,7 +14,8 @@ import { openProposalsOf } from './owner-proposals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
 /**
- * The error code and message for each refusal that only a change of roles can meet. `$` stands for the group's name.
+ * The error code and message for each reason why a change of roles can be refused, apart from the reasons that it
+ * shares with other calls. `$` stands for the group's name.
  */
 export const CHANGE_REFUSALS: Refusals = {
   'owner-only': [
@@ -51,7 +52,10 @@ export class RoleChangeSigner {
     this.#statements = new RoleStatements(core.port.members);
   }
 
-  /** Refuses the current event unless this device can give the person that role. @returns whether it can */
+  /**
+   * Checks that this device may give the person that role. If not, the app's call fails and has no effect.
+   * @returns whether it may
+   */
   expectToSet(id: PeerId, role: MemberRole): boolean {
     if (!this.#expectRole(role === 'owner' ? 'owner' : undefined)) return false;
     const person = this.#person(id);
@@ -96,7 +100,10 @@ export class RoleChangeSigner {
     this.#expectEffect(this.#person(id)?.role === 'owner');
   }
 
-  /** Refuses the current event unless the local user can make that person the owner when leaving. */
+  /**
+   * Checks that the local user may make that person the owner when leaving. If not, the app's call fails and has no
+   * effect.
+   */
   expectSuccessor(id: PeerId): void {
     if (this.expectToSet(id, 'owner'))
       this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
@@ -107,7 +114,7 @@ export class RoleChangeSigner {
   }
 
   /**
-   * Refuses the current event unless this device is a member with that role.
+   * Checks that this device is a member with that role. If not, the app's call fails and has no effect.
    * @param role by default, any
    */
   #expectRole(role?: 'owner'): boolean {

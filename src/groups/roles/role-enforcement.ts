@@ -62,8 +62,8 @@ export class RoleEnforcement {
   }
 
   /**
-   * Refuses the core's current event, and returns true, if members would hide this message because its author is a
-   * reader.
+   * Returns true if members would hide this message because its author is a reader. The app's call to send it then
+   * fails and has no effect.
    * @param said `undefined` for an ephemeral message
    */
   refusesToWrite(said?: MessageFields): boolean {
@@ -80,8 +80,8 @@ export class RoleEnforcement {
   }
 
   /**
-   * Ends a restriction of the local user if that user is the owner or an admin. Such a restriction remains if it was
-   * concurrent with the promotion, or if a reader took the group over.
+   * Ends a restriction of the local user if that user is the owner or an admin. Such a user can have one if it was
+   * signed concurrently with the promotion, or if the user became the owner by a proposal while still a reader.
    */
   releaseOfficer(): void {
     const { our, members, log } = this.port;
@@ -99,8 +99,9 @@ export class RoleEnforcement {
   }
 
   /**
-   * Refuses the core's current event, if `refusal` names a reason.
-   * @returns true if nothing was refused
+   * If `refusal` names a reason, fails the call that the group's core is running, so that none of its effects are
+   * performed.
+   * @returns true if `refusal` is `undefined`
    */
   expect(refusal: string | undefined): boolean {
     if (refusal !== undefined) this.port.event.refuse(refusal);

@@ -1,4 +1,7 @@
-/** The errors for refusals that only groups with roles have, or that need another explanation in such groups. */
+/**
+ * The error codes and messages for calls that a group with roles refuses. They cover the reasons that only such groups
+ * have, and those that need another explanation there.
+ */
 import type { Refusals } from '../api/refusal-errors.ts';
 
 export const REFUSALS: Refusals = {

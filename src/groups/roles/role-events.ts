@@ -37,8 +37,9 @@ function eventsOf({ person, by, isRival }: OpenProposal): readonly GroupEvent[] 
 }
 
 /**
- * People with a device that is a member again because its removal stopped counting. Devices whose removal is about to
- * be signed again (`MembershipLog.suspended`) are left out: `membership-writer.ts` reports those.
+ * People with a device that is a member again because its removal stopped counting. This omits devices that get no keys
+ * or messages even so, because a concurrent change undid their removal and that removal is to be repeated.
+ * `membership-writer.ts` reports those.
  */
 function returned(before: RoleState, now: RoleState): readonly PeerId[] {
   const ended = new Set(before.grants.flatMap(({ id, isOpen }) => (isOpen ? [] : id)));

@@ -1,7 +1,8 @@
 /**
- * Filters void entries, which readers wrote, out of a group's updates, and so out of its history, unread messages
- * and apps. When a restriction arrives late, or stops counting, it revokes or delivers the stored entries concerned.
- * Void messages are reported separately, so that a take-back can delete their files.
+ * Filters void entries, which readers wrote, out of a group's updates, and so out of its history, unread messages and
+ * apps. When a restriction arrives late, the app is told to drop the entries that are now void. When one stops
+ * counting, the app gets the stored entries that it had hidden. Void messages are reported separately, so that a
+ * take-back can delete their files.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
@@ -57,7 +58,9 @@ export class VoidEntryFilter {
     return [...updateOf('messages', this.visible(news.entries)), ...updateOf('voids', this.hidden(news.entries))];
   }
 
-  /** The stored entries that are hidden now and were not before, or the reverse. */
+  /**
+   * The stored entries that a change of roles has hidden from the app by making them void, or has made visible again.
+   */
   #changed(before: VoidRanges, now: VoidRanges): readonly Entry[] {
     return [...new Set([...before.ranges.keys(), ...now.ranges.keys()])].flatMap((device) => {
       const high = this.#log.high(device);

@@ -19,8 +19,8 @@ export const MAX_VOID_MESSAGES = 1_024;
 /** The most bytes of void messages, and separately of void app entries (our choice). */
 export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
 /**
- * Void entries also take at most this fraction of the byte limit for other entries, so that lowering that limit on a
- * full device also frees void entries.
+ * Besides their fixed limit, void entries may take at most this fraction of the byte limit for ordinary entries. A
+ * device that runs out of disk space lowers the latter limit, and so drops void entries, too.
  */
 const VOID_SHARE = 1 / 8;
 
@@ -55,8 +55,8 @@ export class VoidQuota {
   }
 
   /**
-   * The retention limits of the message log, raised by the void messages that it holds, so that these displace no
-   * others.
+   * Adds the count and size of the stored void messages to the message log's retention limits, so that void messages
+   * never cause other messages to be pruned.
    */
   beside({ messages, bytes }: Size): Size {
     const { size } = this.#current;
@@ -89,8 +89,9 @@ export class VoidQuota {
   }
 
   /**
-   * Whether to store an app's entry: false for a void one past the quota, which leaves a hole in its author's log.
-   * @param quota of the group's apps, in bytes
+   * Whether to store an app entry. False if it is void, and would exceed the bytes allowed for void app entries. The
+   * entry then stays missing from its author's log.
+   * @param quota the byte limit for the group's ordinary app entries, from which the one for void ones derives
    */
   hasRoomFor(entry: Entry, quota: number): boolean {
     if (!voidRangesOf(this.#members).hides(entry)) return true;
@@ -127,7 +128,7 @@ export class VoidQuota {
 
   /**
    * The id of the message that a reader's take-back names, if that message is the reader's own and not void. The first
-   * take-back of each such message is exempt from the quota.
+   * take-back of each such message is exempt from the limit on stored void messages.
    */
   #takenBackBy(entry: Entry, voids: VoidRanges): string | undefined {
     if (entry.changes?.isTakenBack !== true || bytesOf([entry]) > MAX_TAKE_BACK_BYTES) return undefined;

@@ -8,7 +8,10 @@ import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import { memoizedPerState } from './memoize-by-membership.ts';
 
-/** An immutable snapshot of each device's void ranges. */
+/**
+ * An immutable snapshot of the ranges of sequence numbers in which each device was a reader, so that its entries there
+ * are void.
+ */
 export class VoidRanges {
   readonly ranges: ReturnType<Roles['voidRanges']>;
 
@@ -31,8 +34,8 @@ export class VoidRanges {
   }
 
   /**
-   * A fingerprint of the device's void ranges up to this sequence number, to detect that they have changed. Empty if
-   * there are none.
+   * A string that identifies which of the device's sequence numbers up to `number` are void, so that a change can be
+   * detected. Empty if none is.
    */
   versionUpTo(device: PeerId, number: number): string {
     const ranges = this.ranges.get(device) ?? [];

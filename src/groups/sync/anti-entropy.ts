@@ -52,8 +52,9 @@ export interface Replica {
 }
 
 /**
- * A set, whose summary is the list of its ids. From version 2 of anti-entropy on, a `have` names only the new ids, as
- * the fields of a record. A `want` names the missing ids in the same way, unless the list of those present is shorter.
+ * A replica that is a set, and whose summary lists the ids of its elements. From version 2 of anti-entropy on, a `have`
+ * names only the new ids, as the keys of an object. A `want` names the missing ids in the same way, unless the list of
+ * those present is shorter.
  */
 export interface SetReplica extends Replica {
   readonly isSet: true;
@@ -67,15 +68,18 @@ export interface VersionedReplica extends Replica {
 
 /** A replica whose deltas may be truncated to a size, and whose summary may omit data that it has pruned. */
 export interface PartialReplica extends Replica {
-  /** The summary of a member that has merged `missing(theirs, maxBytes)`. `undefined` if that delta is complete. */
+  /**
+   * Predicts the summary of a member that has the summary `theirs`, once it has merged this replica's delta for it, cut
+   * at `maxBytes`. `undefined` if the whole delta fits.
+   */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;
   /** Whether a member with this summary has, or had before it pruned, anything that this replica lacks. */
   everLacks(theirs: unknown): boolean;
 }
 
 /**
- * A replica without a summary. It is fetched only after a call of {@link AntiEntropy.missed}, and its `request` takes
- * the summary's place in a `want`.
+ * A replica that announces no summary, and so is never fetched automatically. It is fetched only when the group asks
+ * for it with {@link AntiEntropy.missed}. The result of `request` then takes the summary's place in the `want`.
  */
 export interface AskedReplica extends Replica {
   request(): unknown;
@@ -90,8 +94,8 @@ export type SyncMessage =
    */
   | { readonly type: 'hello'; readonly hash: string; readonly status: unknown; readonly tips?: unknown }
   /**
-   * Summaries, or parts of them, by replica name. Unchanged fields are omitted. If all summaries are `null`, the sender
-   * does not have those replicas open.
+   * Summaries, or parts of them, by replica name. Unchanged fields are omitted. A message whose summaries are all
+   * `null` says that the sender does not sync those replicas, as with a Yjs document that its app has not opened.
    */
   | { readonly type: 'have'; readonly summaries: Readonly<Record<string, unknown>> }
   /**
@@ -145,16 +149,24 @@ export const TIMEOUT_MS = 5_000;
 
 interface Known {
   readonly summary: unknown;
-  /** The fields of a neighbour's summary that may name data which this device lacks. `undefined` if it lacks none. */
+  /**
+   * The part of a neighbour's summary that has yet to be reconciled with this device's replica. `undefined` once this
+   * device has all data that the summary describes.
+   */
   readonly unmerged: unknown;
 }
 
 interface Neighbour {
   readonly peer: PeerId;
   isMet: boolean;
-  /** Positive while a `hello` of this device awaits the neighbour's, and -1 while the neighbour's awaits an answer. */
+  /**
+   * The number of `hello` messages sent to the neighbour, minus those received from it. Positive while this device
+   * waits for the neighbour's `hello`, and -1 while it owes the neighbour one.
+   */
   hellos: number;
-  /** The ticks until this device repeats its `hello`. 0 once it has done so, or has received one. */
+  /**
+   * The ticks until this device repeats its `hello`. 0 once it has done so, or has received the neighbour's `hello`.
+   */
   helloTicks: number;
   /**
    * The version of anti-entropy that the neighbour speaks. It is taken to be 1 until the neighbour announces another.
@@ -168,7 +180,10 @@ interface Neighbour {
   isKnown: boolean;
   /** True once the neighbour has asked for all summaries. They are long, so it gets them once for each `hello`. */
   isServed: boolean;
-  /** The `give` messages that wait for room in the flow-control window. `sent` counts the unacknowledged ones. */
+  /**
+   * The `give` messages that wait for room in the flow-control window. The next field, `sent`, counts those that have
+   * been sent and not yet acknowledged.
+   */
   queue: SyncMessage[];
   sent: number;
   /**
@@ -217,12 +232,13 @@ export class AntiEntropy {
   /** Replicas with changes that have yet to be announced. */
   readonly #changed = new Set<string>();
   /**
-   * True if the last `want` for a priority replica, such as the membership log, brought nothing. Until such a `want`
-   * succeeds, the other replicas do not wait for the priority ones.
+   * Some replicas, such as the membership log, are normally fetched before any other is requested. This is true if the
+   * last `want` for one of them brought nothing. Until such a `want` succeeds, the others are requested without
+   * waiting.
    */
   #isHeldUp = false;
 
-  /** @param first the priority replicas, for which all others wait */
+  /** @param first the replicas that are fetched before any other is requested, such as the membership log */
   constructor(port: AntiEntropyPort, first: readonly string[]) {
     this.#port = port;
     this.#first = first;
@@ -242,7 +258,10 @@ export class AntiEntropy {
     for (const peer of this.#neighbours.keys()) this.#sendGone(peer, name);
   }
 
-  /** Whether a neighbour is known not to have this replica open. Version 1 of anti-entropy does not reveal that. */
+  /**
+   * Whether a neighbour is known not to sync this replica, as with a Yjs document that its app has not opened. A
+   * neighbour with version 1 of anti-entropy does not reveal that.
+   */
   lacks(peer: PeerId, name: string): boolean {
     const neighbour = this.#neighbours.get(peer);
     return neighbour?.isKnown === true && neighbour.version > 1 && !neighbour.has.has(name);
@@ -362,7 +381,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Requests these replicas after a sign of a loss, whatever the neighbours' summaries say.
+   * Requests these replicas whatever the neighbours' summaries say. Call it when something else, such as a heartbeat,
+   * suggests that this device has missed data.
    * @param only the neighbours to ask. By default, all
    */
   missed(names: readonly string[], nowMs: number, only?: readonly PeerId[]): void {
@@ -374,7 +394,10 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /** Resends `hello` where needed, times out requests and announces changes. Call it every few seconds. */
+  /**
+   * Resends `hello` where needed, times out requests, and sends changed summaries to the neighbours. Call it every few
+   * seconds.
+   */
   tick(nowMs: number): void {
     for (const peer of this.#toGreet) {
       this.#neighbour(peer).isServed = false;
@@ -514,8 +537,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Asks each neighbour for its summaries if only their hash is known, instead of waiting for one neighbour with the
-   * same hash to answer for all.
+   * A `hello` has only a hash of its sender's summaries, and normally just one of the neighbours with the same hash is
+   * asked for the summaries. This asks every neighbour that is still known only by such a hash.
    */
   #askEachForAll(): void {
     for (const [peer, neighbour] of this.#neighbours) {
@@ -549,7 +572,10 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /** Compares the full summaries again: after a change of the members or the secrets, other messages may count. */
+  /**
+   * Compares the neighbours' full summaries with this device's replicas again. After a change of the members or the
+   * secrets, this device may accept messages that it had to ignore before.
+   */
   #recheck(neighbours: Iterable<Neighbour> = this.#neighbours.values()): void {
     for (const { has } of neighbours)
       for (const [name, { summary, unmerged }] of has) {
@@ -578,8 +604,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Sends a `want` for each replica that is behind, each to one neighbour. Once no `want` is outstanding, it announces
-   * the summaries that merging has changed.
+   * Sends a `want` for each replica in which this device lacks data, each to one neighbour. Once no `want` is
+   * outstanding, it sends the neighbours its own summaries that the received data have changed.
    */
   #ask(nowMs: number): void {
     for (const name of [...this.#first, ...this.#open]) {

@@ -46,7 +46,10 @@ export class AppReplicas {
     this.names.delete(SHARED + name);
   }
 
-  /** Announces a local change. @param name of the replica that changed. `undefined` checks all */
+  /**
+   * Tells neighbours and keepers that the app has changed a replica.
+   * @param name the replica that changed. With `undefined`, the neighbours get every summary that has changed
+   */
   changed(name: string | undefined): void {
     const { sync, keepers, membership } = this.#port;
     membership.rotateIfStale();

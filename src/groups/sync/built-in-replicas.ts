@@ -12,7 +12,10 @@ import { isRecord } from './summaries.ts';
 import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './anti-entropy.ts';
 import { listOf } from '../messages/wire.ts';
 
-/** The most statements merged from one delta: more than 256 devices need. Each costs a signature check. */
+/**
+ * The most membership statements merged from one delta, since each costs a signature check. That is enough for a full
+ * group of 256 devices.
+ */
 const MAX_STATEMENTS = 2_048;
 /** The most bytes in one encoded delta. A delta has to hold a message of 1 MiB, or the statements of all members. */
 const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
@@ -40,8 +43,8 @@ export function membershipReplicas(
       missing: (theirs, maxBytes) => {
         const isWanted = wantedBy(theirs);
         const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
-        // A delta of `roll` is never truncated, since a grant counts only together with those of its signer, back to
-        // the group's creator.
+        // A delta of the main membership replica (`roll`) is never truncated, since a grant counts only together with
+        // those of its signer, back to the group's creator.
         return packed(isExtended ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
@@ -129,7 +132,7 @@ export function idsOf(theirs: unknown): readonly string[] {
   return Array.isArray(theirs) ? theirs.filter((id): id is string => typeof id === 'string') : [];
 }
 
-/** The longest prefix of the list that fits, with at least one element. */
+/** The longest prefix of the list that fits into `maxBytes`, but at least the first element. */
 function upTo(maxBytes: number, list: readonly Uint8Array[]): readonly Uint8Array[] {
   let bytes = 0;
   return list.filter((one, i) => {

@@ -36,7 +36,7 @@ export interface NeighboursPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;
-  // The following parts of the core are created after `Neighbours`, so its constructor must not read them.
+  // The following parts of the core are created after `NeighbourSync`, so its constructor must not read them.
   readonly keepers: Pick<KeeperSelection, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
   readonly membership: Pick<MembershipWriter, 'isIn' | 'keyChanges'>;
   readonly forks: Pick<ForkRepair, 'tipsOf' | 'compare'>;
@@ -78,8 +78,9 @@ export class NeighbourSync {
 
   /**
    * Who has everything that this device sent before it left the group, its goodbye included: a `member` or a `keeper`.
-   * `undefined` if nobody has, and while this device is a member. A device that is out without having signed a goodbye
-   * only has to catch up with a member, which shows that no new grant is waiting for it.
+   * `undefined` if nobody has, and while this device is a member. A device that somebody else removed has signed no
+   * goodbye. It gets `member` once it has caught up with one by anti-entropy, which shows that it has not been admitted
+   * again.
    */
   get goodbye(): 'member' | 'keeper' | undefined {
     const { members, membership } = this.#port;
@@ -115,8 +116,8 @@ export class NeighbourSync {
   }
 
   /**
-   * Reads an unsigned delivery receipt: this device's line of a neighbour's version vector. It is not encrypted with
-   * the group key, so it is accepted only from members.
+   * Reads an unsigned delivery receipt: the element of a neighbour's version vector that says which of this device's
+   * messages it has. It is not encrypted with the group key, so it is accepted only from members.
    */
   receiveReceipt(from: PeerId, line: unknown): void {
     const { our, members } = this.#port;
@@ -125,7 +126,7 @@ export class NeighbourSync {
 
   /**
    * Requests the messages again that arrived before this device had their group key or knew their author.
-   * @param isMissing true if a heartbeat showed a loss
+   * @param isMissing true if a member's heartbeat named a message that this device lacks
    */
   catchUp(isMissing: boolean = false): void {
     const { event, broadcasts } = this.#port;
@@ -146,7 +147,10 @@ export class NeighbourSync {
     this.#wereIn ??= inside;
   }
 
-  /** Call it after each event. If the members changed, it turns away neighbours who are out, and admits new ones. */
+  /**
+   * Call it after each event. If the members changed, it offers newly removed neighbours the proof of their removal. It
+   * also processes the anti-entropy messages that new members sent before they were known as such.
+   */
   admit(): void {
     if (this.#wereIn === undefined) return;
     this.#outsiders.membersChanged(this.#wereIn);

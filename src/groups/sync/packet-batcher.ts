@@ -47,7 +47,10 @@ export class PacketBatcher {
     if (this.#port.isLegacy(to)) this.send(to);
   }
 
-  /** Notes that the oldest packet with delta parts has arrived. @returns the number of its parts */
+  /**
+   * Notes that the neighbour has received the oldest unacknowledged packet that contains `give` messages.
+   * @returns the number of `give` messages in that packet
+   */
   delivered(to: PeerId): number {
     return this.#partsInFlight.get(to)?.shift() ?? 1;
   }

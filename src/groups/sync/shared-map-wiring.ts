@@ -66,7 +66,8 @@ export class SharedMapWiring {
 
   /**
    * Writes values that all members get. `null` deletes one.
-   * @returns `false` if the write is not possible. The current event is then refused
+   * @returns `false` if the write is not possible. The call that the group's core is running then fails, and has no
+   *   effect
    */
   put(values: Readonly<Record<string, unknown>>): boolean {
     const { our, protocol, members, restored, wrote } = this.#port;
@@ -78,14 +79,18 @@ export class SharedMapWiring {
     return outcome.refused === undefined;
   }
 
-  /** Writes a value on a best-effort basis: if there is no room, it is dropped, and the event is not refused. */
+  /**
+   * Writes a value to the shared map on a best-effort basis: if it would exceed this device's byte quota, it is dropped
+   * without an error.
+   */
   note(key: string, value: unknown): void {
     if (JSON.stringify(this.values.get(key)) !== JSON.stringify(value)) this.noteAll({ [key]: value });
   }
 
   /**
-   * Writes a value to the shared map if there is room. Unlike with {@link note}, this device gets an entry of its own
-   * even if another member has written the same value. The value then stays in the map when that member leaves.
+   * Writes a value to the shared map, unless it would exceed this device's byte quota. Unlike with {@link note}, this
+   * device gets an entry of its own even if another member has written the same value. The value then stays in the map
+   * when that member leaves.
    */
   noteOwn(key: string, value: unknown): void {
     const known = [this.values.get(key), this.replica.ownValue(key, this.#port.restored())];
@@ -93,8 +98,8 @@ export class SharedMapWiring {
   }
 
   /**
-   * Writes several values to the shared map, all or none. If there is no room they are dropped, and the current event
-   * is not refused.
+   * Writes several values to the shared map, all or none. If they would exceed this device's byte quota, they are
+   * dropped without an error.
    * @param isForced whether to write also the values that the map has already
    */
   noteAll(values: Readonly<Record<string, unknown>>, isForced?: boolean): void {

@@ -32,8 +32,8 @@ export interface MapEntry {
    */
   readonly number: number;
   /**
-   * A hash that commits to all other current entries in the author's sequence of writes, so that one signature proves
-   * them all. Of several entries that were written together, only the last has this hash.
+   * A hash of the author's latest entries for all other keys of the map, so that this entry's signature authenticates
+   * them, too. Of several entries that were written together, only the last has this hash.
    */
   readonly others: unknown;
   readonly signed: Uint8Array;
@@ -63,7 +63,10 @@ export class SharedMap implements Replica {
   readonly #maxBytes: number;
   /** The map's entries, by row (one device's sequence of writes) and then by key. */
   readonly #written = new Map<string, ReadonlyMap<string, MapEntry>>();
-  /** The version vector: for each row, the number up to which this device has every entry. */
+  /**
+   * The map's version vector: for each writing device's sequence of entries (its row), the sequence number up to which
+   * this device has them all.
+   */
   readonly #known = new Map<string, number>();
   #best: ReadonlyMap<string, MapEntry> | undefined;
   #values: ReadonlyMap<string, unknown> | undefined;
@@ -153,8 +156,8 @@ export class SharedMap implements Replica {
   }
 
   /**
-   * The delta for a member with this version vector. It has all new entries of a row (one device's writes) or none, so
-   * that the row's last entry proves the others.
+   * The delta for a member with this version vector. It has all of one device's new entries or none. The last of them
+   * has a hash of the others, so the receiver needs to check only its signature.
    */
   missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const known = isRecord(theirs) ? theirs : {};
@@ -185,9 +188,9 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    // One signature check suffices if the device's last entry commits to all its others by their hash. Two entries may
-    // claim the last number, so the signature is checked on the same entry whose hash was compared. Without such a
-    // proof, each entry's signature is checked.
+    // A device's last entry has a hash of all its other entries. If that hash matches, checking the last entry's
+    // signature authenticates them all. Otherwise each signature is checked. Two entries may have the same last
+    // sequence number, so the hash and the signature must be taken from the same one.
     const all = after(added);
     const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));
@@ -237,7 +240,8 @@ function authorIn(row: string): PeerId {
 }
 
 /**
- * Whether these are all the current entries in one device's sequence of writes, according to the hash in the last one.
+ * Whether `entries` has one device's latest entry for every key that it has written. The entry with the highest
+ * sequence number has a hash of the others, which shows if any is missing.
  */
 function isWhole(entries: ReadonlyMap<string, MapEntry>): boolean {
   const last = lastOf(entries);

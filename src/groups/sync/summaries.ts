@@ -21,7 +21,8 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
  * mutated.
  */
 export function merged(given: unknown, changes: unknown): unknown {
-  // A set's first summary is a list of all ids, and each later one a record of the new ids.
+  // If the replica is a set, its first summary lists the ids of all elements. Each later one is an object whose keys
+  // are the new ids, so the list is converted to that form for merging.
   const before = isRecord(changes) ? asRecord(given) : given;
   if (!isRecord(before) || !isRecord(changes)) return isRecord(changes) ? { ...changes } : changes;
   return sizeOf(before) > MAX_SUMMARY_BYTES ? UNKNOWN : Object.assign(before, changes);
@@ -58,7 +59,8 @@ export function inParts(summaries: Readonly<Record<string, unknown>>): readonly 
 }
 
 function cut(summary: unknown): readonly unknown[] {
-  // Only a list of strings is a set. Any other list may be a tuple, which must stay whole.
+  // A summary that is a list of strings is a set of ids, and can be split. Any other list may be a tuple, which must
+  // stay whole.
   const isList = Array.isArray(summary) && summary.every((one) => typeof one === 'string');
   if (!isList && !isRecord(summary)) return [summary];
   const fields = Object.entries(summary);
@@ -71,8 +73,8 @@ function cut(summary: unknown): readonly unknown[] {
 }
 
 /**
- * Truncates a list that does not fit a `want`. The neighbour then also sends the elements whose ids were cut off,
- * although this device has them.
+ * Truncates a summary that lists the ids in a set, if it is too long for a `want`. The neighbour then also sends the
+ * elements whose ids were cut off, although this device has them.
  */
 export function short(summary: unknown): unknown {
   if (summary === undefined) return null;

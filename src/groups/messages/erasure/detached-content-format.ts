@@ -9,8 +9,8 @@
  *
  * The hash chain's links, and the hashes by which changes name a message, cover the header alone, so erasing leaves the
  * hash chain whole. The commitment is a hash of the content and of 16 random bytes, the salt. The salt is erased with
- * the content, so the header cannot confirm a guess of that content. A genuine header with anything else behind it is a
- * blank entry. Nothing here throws for bad bytes.
+ * the content, so the header cannot confirm a guess of that content. If a genuine header is followed by neither its
+ * content nor a take-back of it, the entry is marked `isBlank`, and is not stored. Nothing here throws for bad bytes.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';

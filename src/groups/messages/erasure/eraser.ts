@@ -24,8 +24,8 @@ import { isSamePerson, TakeBackTargetMatcher } from './take-back-target-matcher.
  */
 const HOLDERS = 'take-backs';
 /**
- * The most blank entries, which are headers without content, held in memory (our choice). This many headers take at
- * most 4 MiB.
+ * A message may arrive with its signed header but without its content, as when a keeper has redacted it. This is the
+ * most such headers that wait in memory for their take-back (our choice). They take at most 4 MiB.
  */
 const MAX_BLANKS = 4_096;
 /**
@@ -47,7 +47,10 @@ export interface EraserPort {
   trim(author: PeerId): void;
   /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
-  /** Stores an entry that arrived without content, now that its take-back is known. */
+  /**
+   * Stores a message in erased form. It had arrived earlier with its content missing, as after redaction at a keeper,
+   * and could not be stored until its take-back was known.
+   */
   take(entry: Entry): void;
 }
 
@@ -63,8 +66,8 @@ export class Eraser {
   /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
   readonly #due: Entry[] = [];
   /**
-   * Messages that arrived without content and wait for their take-back, by id. They are gaps in the log meanwhile,
-   * which any member can fill. Only the ids survive a restart.
+   * Messages that arrived with their content missing, as after redaction at a keeper, by id. Until their take-back
+   * arrives, the log treats them as not received, so any member may still supply them. Only the ids survive a restart.
    */
   readonly #blanks = new Map<string, Entry | undefined>();
   /** Which person each device belonged to at the last {@link recount}, as one string, to detect a change. */
@@ -86,15 +89,19 @@ export class Eraser {
     return takeBack === undefined ? !isBlank : isSamePerson(this.#port.members.members, entry, takeBack);
   }
 
-  /** Call it with each verified entry that arrives. @returns the form in which to store it, if any */
+  /**
+   * Decides how to store a verified entry that has arrived. Call it with each one.
+   * @returns the entry itself, or the entry without its content if it has been taken back. `undefined` if it must not
+   *   be stored, because its content is missing and no valid take-back accounts for that
+   */
   arrived(entry: Entry): Entry | undefined {
     if (entry.takeBack !== undefined && !this.accepts(entry)) return undefined;
     const { log, members } = this.#port;
     const { author, number } = entry;
     const brought = takeBackIn(entry);
     if (brought !== undefined) {
-      // The take-back is applied even if the log will not store the entry that brought it, as when the device's disk is
-      // full.
+      // The received entry is a take-back, or an erased message with its take-back attached. Apply that take-back even
+      // if the log will not store the entry, as when the device's disk is full.
       const counts = number <= (members.members.get(author)?.upTo ?? 0);
       if (counts && log.get(author, number) === undefined) this.#due.push(brought);
       return entry;
@@ -106,7 +113,10 @@ export class Eraser {
     return undefined;
   }
 
-  /** Indexes the take-back of an entry that the log has stored. */
+  /**
+   * Call it when the message log has stored an entry. If the entry is a take-back, or an erased message with its
+   * take-back attached, that take-back is indexed by the message that it deletes.
+   */
   stored(entry: Entry): void {
     if (this.#blanks.size > 0) this.#release(idOf(entry.author, entry.number));
     const takeBack = takeBackIn(entry);
@@ -116,7 +126,10 @@ export class Eraser {
     this.#hasUnsavedHolders = true;
   }
 
-  /** Removes entries from the indexes of take-backs, once the message log or the tombstones have dropped them. */
+  /**
+   * Removes entries from the indexes of take-backs, once they have been dropped from the message log, or from the
+   * tombstones (the take-backs that are retained outside that log).
+   */
   dropped(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const takeBack = takeBackIn(entry);
@@ -128,7 +141,10 @@ export class Eraser {
     }
   }
 
-  /** Indexes take-backs that have become tombstones. @param areNew true if they came from a member */
+  /**
+   * Indexes tombstones: take-backs that the message log has dropped, and that are retained outside it.
+   * @param areNew true if they came from another member, and so have yet to be applied to this device's messages
+   */
   retained(tombstones: readonly Entry[], areNew: boolean): void {
     for (const takeBack of tombstones.flatMap((one) => takeBackIn(one) ?? [])) {
       this.#takeBacks.add(takeBack);
@@ -169,8 +185,8 @@ export class Eraser {
     const takeBacks = this.#due.splice(0);
     this.#apply(takeBacks);
     for (const takeBack of takeBacks) this.#erasePruned(takeBack);
-    // Storing the erased entries has put their take-backs into the queue again. They were just applied, so the queue is
-    // emptied.
+    // Each erased entry carries its take-back, so storing those entries has added the take-backs to this list of
+    // pending ones again. They were just applied, so the list is emptied.
     this.#due.length = 0;
     return true;
   }
@@ -213,8 +229,8 @@ export class Eraser {
     if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
     if (log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
-    // Pruned messages can linger on disk in a storage block. Delete those of every device of the author's person, since
-    // any of these devices may have signed an edit of the message that was taken back.
+    // Pruned messages can linger on disk in a storage block. Delete such remains for all devices of the person who took
+    // the message back, since any of these devices may have signed an edit of the message that was taken back.
     for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
     this.#port.erased(author, number);
   }

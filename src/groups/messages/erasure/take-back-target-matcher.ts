@@ -1,7 +1,8 @@
 /**
- * Decides which entries a take-back covers: the message, its edits and its copies. The answer depends only on the
- * members and on the headers of the take-back and the entry, so an erased entry can prove that its erasure is valid by
- * carrying the take-back. docs/protocol/messages.md specifies erasure. Sans-I/O.
+ * Decides which entries a take-back erases: the message, its edits, and any duplicates of it that were signed under
+ * other ids, as in a merge of groups. The answer depends only on the members and on the headers of the take-back and
+ * the entry, so an erased entry can prove that its erasure is valid by carrying the take-back.
+ * docs/protocol/messages.md specifies erasure. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { isOfApp } from '../app-entry-log.ts';
@@ -11,12 +12,18 @@ import type { Entry } from '../message-log.ts';
 import type { Member } from '../../membership/membership-log.ts';
 import { hashOfMessage, isDetached } from '../../keys/group-crypto.ts';
 
-/** Names a message. After a fork an id has two versions, and the hash tells them apart. */
+/**
+ * Identifies a message. A device that runs on an outdated copy of its data may give two messages the same id, and the
+ * hash then tells them apart.
+ */
 type Name = readonly [id: string, hash?: string | undefined];
 
 type Position = Pick<Entry, 'author' | 'number'>;
 
-/** Whether the take-back names this entry. It does not check who signed the take-back. */
+/**
+ * Whether this entry is the message that the take-back deletes, or an edit or a duplicate of that message. It does not
+ * check who signed the take-back.
+ */
 export function isNamedBy(entry: Entry, takeBack: Entry): boolean {
   if (!isDetached(entry.signed) || isTakeBack(entry) || isOfApp(entry) || !appliesTo(entry, takeBack)) return false;
   const names = namesOf(entry);
@@ -62,8 +69,8 @@ export class TakeBackTargetMatcher {
 }
 
 /**
- * The ids and hashes by which an entry is matched with a take-back. For a message, they are its own and, if it is a
- * copy, its original's. For an edit or a take-back, they are those of its target.
+ * The ids and hashes by which an entry is matched with a take-back. For a message, they are its own and, if it repeats
+ * an earlier message under a new id, those of the original. For an edit or a take-back, they are those of its target.
  */
 function namesOf({ author, number, signed, changes, origin }: Entry): readonly Name[] {
   const name: Name = changes === undefined ? [idOf(author, number), hashOfMessage(signed)] : [changes.id, changes.hash];
@@ -73,8 +80,8 @@ function namesOf({ author, number, signed, changes, origin }: Entry): readonly N
 
 /**
  * The message ids under which to look up a take-back that covers this entry. The first is the entry's own id or, for an
- * edit or a take-back, the id of the message that it changes. If that message is a re-signed copy, the id of its
- * original follows. No hash is computed, so the lookup is cheap.
+ * edit or a take-back, the id of the message that it changes. If that message repeats an earlier one under a new id, as
+ * after a merge of groups, the original's id follows. No hash is computed, so the lookup is cheap.
  */
 function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
   const id = changes?.id ?? idOf(author, number);
