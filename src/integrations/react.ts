@@ -16,7 +16,8 @@ export function useApp<V>(app: { readonly changed$: Observable<void> }, read: ()
   const [, render] = useReducer((count: number) => count + 1, 0);
   useEffect(() => {
     const subscription = app.changed$.subscribe(() => render());
-    // The app may have changed between the render and this effect.
+    // Render once more, since the hearsay app's state may have changed after the last render and before this
+    // subscription.
     render();
     return () => subscription.unsubscribe();
   }, [app]);

@@ -123,7 +123,8 @@ function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
       share(),
     ),
     publishCopy: async ({ bytes }) => {
-      // Gossipsub validates only messages from other peers, so the bridge runs the validator itself.
+      // Gossipsub validates only messages from other peers, so before it publishes, the bridge itself runs any
+      // validator that the app has registered for the gossipsub topic.
       const validator = pubsub.topicValidators.get(name);
       const message = {
         type: pubsub.globalSignaturePolicy === 'StrictSign' ? 'signed' : 'unsigned',

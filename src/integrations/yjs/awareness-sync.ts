@@ -83,7 +83,8 @@ export class AwarenessSync {
       else this.#scheduleSend();
     };
     // Yjs renews the local awareness state every 15 s. A renewal is sent only if a member on release 8aa7245 is online,
-    // which would time the cursor out, or if the cursor was withdrawn and must reappear.
+    // which would time the cursor out, or if this device has told the others to remove its cursor, which must now
+    // reappear.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
     };
@@ -120,8 +121,9 @@ export class AwarenessSync {
   }
 
   /**
-   * Withdraws the local cursor from the other devices. The next change or periodic renewal of the awareness state shows
-   * it again, because this also runs on a browser's `beforeunload`, after which the user may still keep the tab open.
+   * Tells the other devices to remove this device's cursor. This also runs on a browser's `beforeunload`, after which
+   * the user may still keep the tab open. So the removal is not final: the next change or periodic renewal of the
+   * awareness state shows the cursor again.
    */
   async #hide(): Promise<void> {
     if (!this.#isShown) return;

@@ -51,8 +51,8 @@ export class DocumentOnDisk {
   #changedBytes = 0;
   #changes: Uint8Array[] = [];
   /**
-   * Set when an update is not on disk, or the stored update log is forked, has gaps, or is in the format of release
-   * 8aa7245. Only a snapshot repairs these cases.
+   * Set when only saving a snapshot of the whole document can repair its update log on disk: an update is missing from
+   * the log, the log's hash chain branches or has gaps, or the log is in the format of release 8aa7245.
    */
   #needsSnapshot = false;
   /** Set when the group's saved data may have been replaced, so that the next write rereads the update log first. */
@@ -180,7 +180,10 @@ export class DocumentOnDisk {
     else this.#changedBytes += content.length + ITEM_OVERHEAD_BYTES;
   }
 
-  /** Emits `not-saved` once, and not again until a snapshot has been saved. */
+  /**
+   * Warns the app, by the group event `not-saved`, that the document cannot be saved. It does not warn again until a
+   * snapshot has been saved.
+   */
   #warn({ message, cause }: Error): void {
     if (!this.#isWarned)
       this.#group.warn({

@@ -52,7 +52,10 @@ const SHARED_AS = Symbol.for('hearsay/yjs');
 type Summary = readonly [vector: Uint8Array, state: string];
 
 interface Attached {
-  /** The `Y.Doc` that is synced with the group: the app's own, or a copy of it if the user has the reader role. */
+  /**
+   * The `Y.Doc` that is synced with the group: the app's own or, if the user is a reader, a copy without that user's
+   * edits.
+   */
   doc: Y.Doc;
   /**
    * A copy of the app's document without the edits that the user made in the reader role, which must not reach the
@@ -309,8 +312,8 @@ export class DocumentReplica implements Companion {
   }
 
   /**
-   * Keeps the content of the last detached `Y.Doc` for serving members. The app may go on editing that document, so its
-   * content is copied before its next transaction.
+   * After the app has disconnected its last `Y.Doc` from the group, members may still fetch that document's content.
+   * The app may go on editing it, and those edits must not be shared, so it is copied before its next transaction.
    */
   #frozen(attached: Attached): Attached {
     attached.doc.once('beforeTransaction', () => {

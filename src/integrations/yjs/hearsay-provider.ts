@@ -57,7 +57,8 @@ export class HearsayProvider extends ProviderEmitter {
   /** Connects at once. Several providers can share one name, and their documents then stay in sync. */
   constructor(group: AnyGroup, doc: Y.Doc, name?: string);
   /**
-   * The constructor for `openDoc`, which needs no Yjs awareness (cursors and selections).
+   * The overload that the function `openDoc` uses. That function returns only the document, so it needs no Yjs
+   * awareness (cursors and selections).
    * @param isWatched whether to start {@link awareness} at once
    * @internal
    */

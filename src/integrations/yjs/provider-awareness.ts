@@ -1,4 +1,7 @@
-/** A Yjs awareness that follows changes of its document's client id. */
+/**
+ * Creates a Yjs awareness, the object that holds each user's cursor, whose client id changes whenever Yjs gives its
+ * document a new one.
+ */
 import { Awareness, removeAwarenessStates } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 

@@ -15,13 +15,19 @@ export interface ReadOnlyReplicaPort {
    */
   readonly origins: ReadonlySet<unknown>;
   readonly group: Pick<DocumentGroup, 'isReader' | 'warn'>;
-  /** The document's name in the group, for the `not-saved` event at the first edit that is withheld. */
+  /**
+   * The document's name in the group. It appears in the event (`not-saved`) that warns the app, once, that a reader's
+   * edits are not shared.
+   */
   readonly name: string;
 }
 
 export class ReadOnlyReplica {
   readonly doc: Y.Doc;
-  /** Whether the app's document may have updates that this replica is missing. */
+  /**
+   * Whether the app's document may have updates that this copy of it lacks, such as edits that the user made as a
+   * reader.
+   */
   isBehind: boolean;
   readonly #appDoc: Y.Doc;
   readonly #port: ReadOnlyReplicaPort;
@@ -67,7 +73,8 @@ export class ReadOnlyReplica {
       });
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
-    // Once the user is no longer a reader, a new edit depends on the edits withheld so far, so those are sent with it.
+    // Once the user is no longer a reader, a new edit may depend on the unshared edits that the user made as one, so
+    // those are sent with it.
     const unsent = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
     yjs.applyUpdate(this.doc, unsent, this);
   };

@@ -41,8 +41,9 @@ export class DisconnectedEditSaver implements Companion {
   }
 
   /**
-   * Whether the copy that this class saves may lack some of the app's document: there was no edit since the provider
-   * disconnected, or the user made the last one in the reader role.
+   * This class saves a copy of the app's document, which it updates at each edit that the user's role permits. True if
+   * that copy may be incomplete: there was no edit since the provider disconnected, or the user made the last one as a
+   * reader.
    */
   get isBehind(): boolean {
     return this.#replica.isBehind;

@@ -97,7 +97,8 @@ class PartWriter {
 
   /** Writes one Yjs client's structs, each after its dependencies, until this part of the delta reaches `maxBytes`. */
   #fill(client: number): void {
-    // A stack of Yjs clients, in which the next struct of each depends on an unwritten struct of the one above it.
+    // A stack of Yjs client ids. The next struct (Yjs's unit of content) of each client depends on a struct of the
+    // client above it, which must be written to the delta first.
     const waiting = [client];
     while (!this.#isFull) {
       const cursor = this.#cursors.get(waiting.at(-1)!)!;
@@ -131,8 +132,9 @@ class PartWriter {
   #take(cursor: ClientCursor, struct: Struct): boolean {
     const offset = cursor.clock - struct.id.clock;
     const room = Math.max(this.#limits.maxBytes - this.#bytes, MIN_PIECE_BYTES);
-    // Finds by doubling and halving how much of the struct fits. Text starts at one character per free byte. Other
-    // values start at one element, because their size is known only after encoding.
+    // Finds how much of the Yjs struct fits the free bytes in this part of the delta, by doubling and halving a guess.
+    // For text, the first guess is one character per free byte. For a run of list values it is one value, because their
+    // size is known only after encoding.
     let end = cutAt(struct, offset, offset + (isText(struct) ? room : 1));
     let bytes = this.#encoded(struct, offset, end);
     while (bytes.length < room / 2 && end < struct.length) {
@@ -206,8 +208,8 @@ function idOf(parent: Y.Item['parent']): Y.ID | null {
 }
 
 /**
- * Lists one Yjs client's deleted ranges, from `fromClock` up to the clock that the delta has reached for that client.
- * The list is flat: clock, length, clock, length …
+ * Lists the deleted ranges of one Yjs client's content, from the position (Yjs clock) `fromClock` to the end of what
+ * has been written to the delta so far. The list is flat: clock, length, clock, length …
  */
 function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fromClock: number): number[] {
   const ranges: number[] = [];
