@@ -384,7 +384,8 @@ interface Entry {
  */
 function compareEntries(a: Entry, b: Entry): number {
   if (a.utf8.length !== b.utf8.length) return a.utf8.length - b.utf8.length;
-  // The loop ends: two keys of one object differ, and at equal length neither is a prefix of the other.
+  // Find the first character in which the keys differ. There always is one: they are distinct keys of one object, and
+  // have the same length in bytes.
   let i = 0;
   while (a.key.charCodeAt(i) === b.key.charCodeAt(i)) i += 1;
   return a.key.codePointAt(i)! - b.key.codePointAt(i)!;

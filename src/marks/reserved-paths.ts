@@ -27,7 +27,7 @@ export const TRUST_WIRE = '/~/gossip/trust';
 
 /**
  * The path of the gossip config (`hops`, `hear`, `tell`, `pass`). A fact on it changes the config. `app.peek` reads the
- * config there, and so does an admin's watch.
+ * config there, and so does a watch from the node's own process, or from a peer on the node's `admins` list.
  */
 export const CONFIG_PATH = '/~/gossip/config';
 

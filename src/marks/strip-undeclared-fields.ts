@@ -3,8 +3,9 @@
  * keep the other columns of a row private. But receivers run the schema too, so they need its input, not its output.
  *
  * A part of the input is sent if the output has the same value at the same path, or if the schema needs it. A value
- * that the schema never reads is not needed. For each other value, the schema is run again without that value. If such
- * a trial is inconclusive, the whole message is refused.
+ * that the schema never reads is not needed. For each other value, the schema is run again without that value. The
+ * whole message is refused if that takes too many runs, or if the outputs cannot be compared, as when they contain
+ * functions.
  */
 import { HearsayError } from '../base/errors.ts';
 import { compareOutputs } from './compare-schema-outputs.ts';
@@ -21,8 +22,8 @@ export type CheckedToSend =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * To learn whether a schema needs some input values, it is run again without them. This is the most such trials
- * (our choice). They suffice for 512 fields that are all needed, or to find dozens of needed fields among thousands.
+ * To learn whether a schema needs some input values, it is run again without them. This is the most such trials for one
+ * message (our choice). They can check 512 fields if every one turns out to be needed, or thousands if only dozens are.
  * Each trial runs the schema up to twice.
  */
 const MAX_TRIES = 1_024;
@@ -58,7 +59,9 @@ interface Part {
    */
   readonly isInDoubt: boolean;
   isRead?: true;
-  /** The value to send in place of this input value: the value itself, `null`, or {@link LEFT_OUT} to omit it. */
+  /**
+   * The value to send at this position of the app's data: the app's own value, `null`, or {@link LEFT_OUT} to omit it.
+   */
   sent: unknown;
   /**
    * The fields or items of this input value. They are listed on demand, since a field that the schema never reads may
@@ -99,7 +102,8 @@ export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
 /**
  * Finds the values in the outgoing data that do not affect the schema's output, and marks each to be omitted or sent as
  * `null`. It tests values by running the schema again without them.
- * @returns a value for which that test was inconclusive, if there is one
+ * @returns a value that could not be decided, if there is one: the limit on runs was reached, or the outputs with and
+ *   without it could not be compared
  */
 function reduce(schema: Schema, root: Part): Part | undefined {
   const runWith = (parts: readonly Part[], other: (part: Part) => unknown): ReturnType<typeof validate> => {
@@ -109,13 +113,16 @@ function reduce(schema: Schema, root: Part): Part | undefined {
     parts.forEach((part, i) => (part.sent = before[i]));
     return validate(schema, data);
   };
-  /** Runs the schema with `other` in place of the input values `parts`. Keeps the change if the output is the same. */
+  /**
+   * Runs the schema with `other` in place of the input values `parts`. If the output stays the same, `other` is sent in
+   * their place.
+   */
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
     // Some outputs, such as a timestamp that the schema adds, differ between runs even for equal input. To recognise
-    // and ignore them, run the schema once more on the unchanged input. This control run comes last, so that any clock
-    // tick that affected the run on the altered input affects it too.
+    // and ignore them, run the schema once more on the app's original data. This control run comes last: if the clock
+    // has advanced since the first run, it has done so for the control run, too.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
@@ -135,7 +142,8 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   /**
    * Leaves out the sets of input values that the schema does not need, and finds them by bisection. A value that only
    * has to be present is sent as `null`.
-   * @returns a value for which the trials did not show whether the schema needs it, if there is one
+   * @returns a value that could not be decided, if there is one: the limit on runs of the schema was reached, or its
+   *   outputs with and without the value could not be compared
    */
   const leaveOut = (sets: readonly (readonly Part[])[]): Part | undefined => {
     if (sets.length === 0 || (tries += 1) > MAX_TRIES) return sets[0]?.[0];
@@ -191,11 +199,11 @@ function unreadParts(schema: Schema, root: Part): readonly Part[] {
   const traced = validate(schema, traceOf(root));
   // The schema has just run on a copy of the input that records which fields are read; unread fields will be stripped.
   // But a schema can pass an object through to its output without reading its fields, and those must stay. This
-  // comparison walks the whole output, and thereby marks such fields as read.
+  // comparison reads every field of the output, so the copy records those fields as read, too.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
-    // An output with opaque parts, such as functions, may hold on to an input object without having read any of its
-    // fields. So in that case no field is stripped from such an object.
+    // The schema's output may have parts that cannot be inspected, such as functions. These may hold on to an input
+    // object of which the schema has read no field yet, so in that case no field is stripped from such an object.
     comparison === 'same' || members.some(({ isRead }) => isRead)
       ? members.flatMap((part) => (part.isInDoubt && !part.isRead ? part : unreadIn(part)))
       : [];

@@ -42,7 +42,7 @@ export class Utf8DecodeCache {
   }
 }
 
-/** The hash FNV-1a, reduced to a slot. */
+/** The index in the cache for these bytes, from their FNV-1a hash. */
 function slotOf(bytes: Uint8Array, at: number, length: number): number {
   let key = FNV_OFFSET;
   for (let i = at; i < at + length; i += 1) key = Math.imul(key ^ bytes[i]!, FNV_PRIME);
