@@ -29,7 +29,10 @@ export interface OverlayConfig {
   readonly shuffleActive: number;
   /** How many peers of the passive view a Shuffle lists (the paper's kp). @defaultValue 4 peers (paper) */
   readonly shufflePassive: number;
-  /** Time between two of our Shuffles, ± 10 %: the paper's cycle. @defaultValue 60,000 ms (iroh-gossip) */
+  /**
+   * The time between two Shuffles of this node, which varies by ± 10 %. The HyParView paper calls it a cycle.
+   * @defaultValue 60,000 ms (as in iroh-gossip)
+   */
   readonly shuffleIntervalMs: number;
   /**
    * The most anchors: long-lived links that newcomers cannot displace. Fewer than `activeViewSize`.
@@ -45,7 +48,7 @@ export interface OverlayConfig {
    */
   readonly anchorAgeMs: number;
   /**
-   * How long a former neighbour is refused after this node dropped it for sending mostly useless rumors.
+   * How long a former neighbour is refused after this node dropped it for sending mostly invalid or repeated rumors.
    * @defaultValue 300,000 ms (our choice: a new neighbour is sent the rumors of the last ten minutes, so a peer that
    *   was dropped by mistake and returns after five has lost none)
    */

@@ -77,8 +77,8 @@ export type Shuffle = {
   readonly contacts: readonly OverlayContact[];
 };
 /**
- * The answer to a Shuffle, which returns along the Shuffle's path. With nonce 0 it answers no Shuffle, but precedes a
- * Disconnect (test/rules.md#h7). `contacts`: at most 8.
+ * The answer to a Shuffle, which returns along the Shuffle's path. A node also sends one unasked, with nonce 0, just
+ * before a Disconnect, to suggest other peers to the neighbour that it drops (test/rules.md#h7). `contacts`: at most 8.
  */
 export type ShuffleReply = {
   readonly type: 'ShuffleReply';
@@ -120,7 +120,7 @@ export type OverlayInput =
   | { readonly type: 'JoinRequested'; readonly contacts: readonly OverlayContact[] }
   /** Ask this peer from the topic's address book to become a neighbour, in case it is across a network partition. */
   | { readonly type: 'ProbeRequested'; readonly contact: OverlayContact }
-  /** Most of the rumors that this neighbour sends are useless, so drop it and find another. */
+  /** Most of the rumors that this neighbour sends are invalid or repeated, so drop it and find another. */
   | { readonly type: 'Dismissed'; readonly peer: PeerId }
   /** These neighbours, oldest first, forward nothing. If the active view is full, one of them is replaced. */
   | { readonly type: 'SilenceNoticed'; readonly peers: readonly PeerId[] }
@@ -150,7 +150,7 @@ export type OverlayEffect =
 /**
  * Why this node lost a neighbour. `displaced`: this node gave the neighbour's slot to another peer. `evicted`: the
  * neighbour gave this node's slot away. `left`: the neighbour left the topic. `lost`: the link failed. `leaving`: this
- * node left the topic. `dismissed`: most of what the neighbour sent was useless.
+ * node left the topic. `dismissed`: the neighbour sent mostly invalid or repeated rumors.
  */
 export type DownReason = 'displaced' | 'evicted' | 'left' | 'lost' | 'leaving' | 'dismissed';
 

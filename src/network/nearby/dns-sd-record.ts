@@ -13,7 +13,7 @@ export const MAX_TAGS = 16;
 export const SERVICE = '_hearsay._tcp.local';
 
 export interface Announcement {
-  /** The instance name: 16 random hex digits. */
+  /** The name of this announcement in DNS-SD (its service instance name): 16 random hex digits. */
   readonly id: string;
   readonly port: number;
   /**

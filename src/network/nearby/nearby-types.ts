@@ -14,7 +14,8 @@ export interface NearbyPerson {
   /** The display name that the person chose. It is not verified. */
   readonly name: string;
   /**
-   * Starts pairing with the person, to become pals. Resolves once they have started pairing with you, too.
+   * Starts pairing with the person: you both compare a six-digit code, and then become pals. Resolves with the code
+   * once they have started pairing with you, too.
    * @throws HearsayError `HEARSAY_UNREACHABLE`; `HEARSAY_REFUSED` if they stopped searching, or after three pairings
    *   whose code you did not accept; `HEARSAY_TIMEOUT` when the search ends
    */
@@ -27,7 +28,9 @@ export interface NearbyPerson {
  */
 export interface Greeted {
   readonly peer: PeerId;
-  /** Six digits. If both screens show the same, there is no man in the middle. */
+  /**
+   * Six digits, which both people compare. If their two devices show the same digits, there is no man in the middle.
+   */
   readonly code: string;
   /**
    * Adds the person with whom you compared the code as a pal. Resolves once they have added you, too.
@@ -61,7 +64,7 @@ export interface NearbyPort {
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening>;
   meet(peer: PeerId, address: string): void;
   /**
-   * Dials a person whom the user chose, and keeps the link until `release`.
+   * Dials a person whom the user has picked from the results of a LAN search, and keeps the link until `release`.
    * @throws HearsayError `HEARSAY_UNREACHABLE`
    */
   greet(address: string): Promise<{ readonly peer: PeerId; release(): void }>;

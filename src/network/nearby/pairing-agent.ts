@@ -1,6 +1,6 @@
 /**
- * The agent `nearby`, which exchanges the messages of pairing.ts as pokes. It runs only while the user searches the LAN
- * for new people.
+ * The agent `nearby`, whose pokes carry the protocol of pairing.ts, by which two people authenticate each other with a
+ * six-digit code. It runs only while the user searches the LAN for new people.
  */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';
@@ -22,7 +22,10 @@ const commitment = z.object({ commitment: z.string().check(z.regex(/^[0-9a-f]{64
 const nonce = z.object({ nonce: z.string().check(z.regex(/^[0-9a-f]{32}$/)) });
 
 export interface PairingPort {
-  /** Shows the pairing code. Both sides get the same code unless there is a man in the middle. */
+  /**
+   * Shows the six-digit code that the user compares with the peer's. Both sides get the same code unless there is a man
+   * in the middle.
+   */
   compare(peer: PeerId, code: string): void;
   failed(peer: PeerId, reason: string): void;
 }

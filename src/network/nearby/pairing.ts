@@ -11,9 +11,15 @@
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** Pairing attempts that the user may start without accepting anybody. */
+/**
+ * How often the user may start to pair with somebody on the LAN without then confirming that the two six-digit codes
+ * match. Each attempt gives a man in the middle one chance in a million.
+ */
 const MAX_TRIES = 3;
-/** The most pairing attempts to remember that other peers have begun, and that this node's user has not answered. */
+/**
+ * The most peers to remember that have asked to pair with this node (to become pals by comparing a code), and that its
+ * user has not chosen in turn.
+ */
 const MAX_CALLERS = 32;
 
 export type PairingInput =
@@ -24,7 +30,7 @@ export type PairingInput =
   | { readonly type: 'Greeted'; readonly peer: PeerId; readonly nonce: string }
   | { readonly type: 'CommitmentReceived'; readonly from: PeerId; readonly commitment: string }
   | { readonly type: 'NonceReceived'; readonly from: PeerId; readonly nonce: string }
-  /** The user saw the same digits on both screens. */
+  /** The user confirmed that this device and the peer's show the same six-digit code. */
   | { readonly type: 'Accepted'; readonly peer: PeerId };
 
 export type PairingEffect =
@@ -32,9 +38,12 @@ export type PairingEffect =
   | { readonly type: 'SendNonce'; readonly to: PeerId; readonly nonce: string }
   /** Show this six-digit code to the user, who compares it with the one on the peer's screen. */
   | { readonly type: 'Compare'; readonly peer: PeerId; readonly code: string }
-  /** The peer violated the protocol, so this attempt has failed. */
+  /** The peer violated the protocol, so the attempt to pair with it has failed. */
   | { readonly type: 'Fail'; readonly peer: PeerId }
-  /** Refuse the poke that brought the input: the user has no pairing attempts left, or the peer broke the protocol. */
+  /**
+   * Refuse the poke that is being handled: the user has started to pair too often without confirming a code, or the
+   * peer broke the protocol.
+   */
   | { readonly type: 'Refuse'; readonly reason: 'too-many-tries' | 'unexpected' };
 
 export interface PairingHashes {
@@ -47,7 +56,10 @@ export interface PairingHashes {
 }
 
 interface PairingAttempt {
-  /** This node's nonce, which exists once the user has chosen to pair with the peer. */
+  /**
+   * This node's random input to the six-digit code that both users compare. It exists once the user has picked the peer
+   * from the people found on the LAN.
+   */
   nonce: string | undefined;
   isNonceSent: boolean;
   /** The hash by which the peer has committed to its nonce, before either side reveals one. */
@@ -60,8 +72,8 @@ export class Pairing {
   /** The pairing attempts in progress, by peer, oldest first. */
   readonly #attempts = new Map<PeerId, PairingAttempt>();
   /**
-   * Peers whose six-digit pairing code the user has seen but not accepted yet. The user has only a few pairing
-   * attempts, and gets one back by accepting a peer in this set.
+   * Peers for which the user was shown a six-digit code to compare, and has not yet confirmed that it matches. The user
+   * may start to pair only a few times. Confirming the code of a peer in this set frees one of those attempts again.
    */
   readonly #compared = new Set<PeerId>();
   #tries = 0;
@@ -108,8 +120,8 @@ export class Pairing {
   #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
     const attempt = this.#attempts.get(from);
     if (attempt === undefined || attempt.isNonceSent) {
-      // The peer starts a new pairing attempt. This node continues only once its user chooses that peer (again), which
-      // gives it a fresh nonce.
+      // The peer starts a new exchange of nonces. This node takes part only once its user picks that peer (again) from
+      // the people found on the LAN, which gives this node a fresh nonce.
       this.#attempts.delete(from);
       this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
       this.#trim();

@@ -1,6 +1,6 @@
 /**
- * One search for people on the LAN, from start to end: dials the people whom the user chooses, runs the pairing, and
- * adds accepted people as pals. I/O adapter.
+ * One search for people on the LAN, from start to end: dials the people whom the user chooses, has both sides compare a
+ * six-digit code, and adds a person as a pal once the user confirms that code. I/O adapter.
  */
 import { filter, firstValueFrom, ReplaySubject, Subscription, takeUntil } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';

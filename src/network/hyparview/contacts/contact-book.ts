@@ -44,7 +44,7 @@ export class ContactBook {
     else if (at < 0 && this.#worked < this.#max) at = this.#worked + random.below(this.#max - this.#worked);
     if (at < 0) return false;
     // The list has former neighbours first, so the contact is placed right after them. The entry that was there moves
-    // to the slot that the contact had or was given.
+    // to the index `at`: the contact's old position, a new one at the end, or that of an entry which is evicted.
     this.#entries[at] = this.#entries[this.#worked] as OverlayContact;
     this.#entries[this.#worked] = contact;
     this.#worked += 1;

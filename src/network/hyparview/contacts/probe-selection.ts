@@ -18,8 +18,8 @@ const PROBE_SPREAD_PERCENT = 50;
  */
 export const RARE_PROBE_ODDS = 8;
 /**
- * If a topic's address book has at most this many members, one of them is probed (asked to become a neighbour) in every
- * round. With more, that happens with probability 10 / members.
+ * To heal partitions, a timer periodically asks a member from the topic's address book to become a neighbour. If the
+ * book has at most this many members, it does so every time. With more, it does so with probability 10 / members.
  */
 const ALWAYS_PROBE_ENTRIES = 10;
 
@@ -45,10 +45,10 @@ export function pickProbe(
 }
 
 /**
- * Whether to probe (send a Neighbor request to) a peer that a rendezvous node introduced, and that may not be in the
- * topic. With enough neighbours, this node probes only occasionally, in case the topic is partitioned; that includes
- * peers already known to be members, which can replace neighbours that forward nothing. With too few, it probes every
- * introduced peer. If it stopped at the first member that it found, the rendezvous node could tell which peer that was.
+ * Whether to send a Neighbor request to a peer that a rendezvous node introduced, and that may not be in the topic.
+ * With too few neighbours, this node asks every such peer: if it stopped at the first member that it found, the
+ * rendezvous node could tell which peer that was. With enough, it asks only occasionally, in case the topic is
+ * partitioned. It asks even peers that it knows to be members, since they can replace neighbours that forward nothing.
  */
 export function shouldProbeStranger(neighbors: number, random: Random): boolean {
   return neighbors < ENOUGH_NEIGHBORS || random.below(RARE_PROBE_ODDS) === 0;

@@ -89,7 +89,7 @@ export class JoinProtocol {
       this.#views.release(from);
       return this.#search.redirected(from, candidates);
     }
-    // If the peer's own request crossed the Join, the peer is a neighbour already.
+    // If the peer sent this node a request of its own while the Join was on its way, the peer is a neighbour already.
     if (!this.#views.isNeighbor(from)) this.#search.link(request.contact, false, generation);
     return this.#search.joined();
   }

@@ -26,8 +26,8 @@ export class PartialViews {
   readonly #random: Random;
   readonly #step: StepContext;
   /**
-   * For each former neighbour that was dropped for sending mostly useless rumors, the time until which it is refused.
-   * Holds at most as many peers as the passive view, and forgets the oldest.
+   * For each former neighbour that was dropped for sending mostly invalid or repeated rumors, the time until which it
+   * is refused. Holds at most as many peers as the passive view, and forgets the oldest.
    */
   readonly #dismissed = new Map<PeerId, number>();
   #hasChurn = true;
@@ -52,7 +52,10 @@ export class PartialViews {
     return this.isSmall ? 1 : this.#config.activeWalkHops;
   }
 
-  /** Whether members came or went since the last call. Moves between the views do not count. */
+  /**
+   * Whether, since the last call, this node has learned of a new member, or a neighbour has left the topic or lost its
+   * link. Moves between the active and the passive view do not count.
+   */
   takeChurn(): boolean {
     const hadNews = this.#hasChurn;
     this.#hasChurn = false;
@@ -64,8 +67,8 @@ export class PartialViews {
   }
 
   /**
-   * Whether a peer that asks may become a neighbour, apart from the size of the active view. A node in the `leaf` role
-   * admits none.
+   * Whether a peer that sends a Join or a Neighbor request may become a neighbour. The caller checks separately whether
+   * the active view has room. If this node is itself a leaf, it admits nobody.
    */
   mayAdmit(peer: PeerId, leaf: boolean): boolean {
     if (this.isDismissed(peer)) return false;
@@ -125,8 +128,8 @@ export class PartialViews {
   }
 
   /**
-   * Drops a neighbour that sent mostly useless rumors, and refuses it as a neighbour for the next `config.dismissedMs`
-   * milliseconds.
+   * Drops a neighbour that sent mostly invalid or repeated rumors, and refuses it as a neighbour for the next
+   * `config.dismissedMs` milliseconds.
    */
   dismiss(link: NeighborLink): void {
     const { peer } = link.contact;

@@ -24,7 +24,7 @@ export const MAX_WORKED = 8;
  */
 const MAX_TOPICS = 256;
 
-/** The result of `AddressBook.learn`. `changed`: the record replaced the one in the book. */
+/** The result of offering an address record to the address book. `changed`: it replaced the peer's stored record. */
 export type LearnResult =
   | { readonly ok: true; readonly id: PeerId; readonly changed: boolean }
   | { readonly ok: false; readonly reason: RecordReason | 'ourselves' | 'full' };

@@ -5,7 +5,7 @@ import type { PortMappingStatus } from './reachability.ts';
 
 export class PortMappings {
   answer: PortMappingStatus = 'not-asked';
-  /** The external address of each mapping, by listening address. */
+  /** For each listening address, the external address that the home router forwards to it. */
   readonly #forwarded = new Map<string, string>();
   #closings: readonly (() => Promise<void>)[] = [];
   #isProven = false;

@@ -305,8 +305,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Redials all wanted peers and addresses without a link after the machine wakes up: earlier dials may have failed
-   * only because this node was offline.
+   * After the machine wakes up, redials every pal, other needed peer and address to which there is no link: earlier
+   * dials may have failed only because this node was offline.
    */
   #onWoken(): void {
     for (const entry of this.#dialled()) {
@@ -537,8 +537,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Handles a change of a peer's state: reconsiders relay reservations and hole punching, and forgets the peer if it is
-   * neither wanted nor linked.
+   * Handles a change of a peer's state: reconsiders relay reservations and hole punching, and forgets the peer if it
+   * has no link or reservation, nothing needs it, and neither side has added the other as a pal.
    */
   #changed(known: PeerState): void {
     if (!this.#mayRelay(known)) this.#dropReservation(known);
@@ -557,7 +557,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Everything that this node keeps dialling: all wanted peers without a link, and all addresses that the user named.
+   * Everything that this node keeps dialling: all pals and other needed peers without a link, and all addresses that
+   * the user named.
    */
   #dialled(): readonly DialTarget[] {
     const peers = [...this.#peers.values()].filter((known) => isWanted(known) && known.link === undefined);
