@@ -64,8 +64,9 @@ export class GroupJoiner {
    */
   async #welcome(inviter: JoinRoute): Promise<GroupWelcome> {
     const { groupId } = inviter;
-    // If this device has left the group before and is still delivering its goodbye, wait until that is done. Otherwise
-    // the unfinished leave would sign a goodbye for the new grant, too, which would waste a single-use link key.
+    // If this device has left the group before and is still delivering its goodbye, wait until that is done. During the
+    // delivery, the device signs a goodbye for every grant that it gets. That would end the new grant at once, and
+    // waste the single-use link key that made it.
     if (groupId !== undefined && !(await this.#running.pendingLeaveEnded(groupId, GOODBYE_WAIT_MS)))
       throw goodbyePendingError();
     const isLeaving = this.#directory.pendingLeaves.map(({ group }) => idOfGroup(group));
@@ -136,9 +137,10 @@ export class GroupJoiner {
       await this.#running.upgrade(known, versionOf(welcome));
       return this.#running.open(known, keep, false);
     }
-    // Joining under a chosen name (`as`) copies the user's private group of that name into the joined group. The user
-    // agreed to that only for a group that had the name at the time of the call, or that this device created. One that
-    // another of the user's devices has synced here since must not be copied.
+    // If the app chose a local name (`as`), and the user has a private group of that name, its content is copied into
+    // the joined group, where others can read it. The user agreed to that only for a group that had the name when the
+    // app called `node.accept`, or that this device created. A group that has arrived from another of the user's
+    // devices since that call must not be copied.
     if (as !== undefined)
       await this.#expectFreeName(as, wasHere || this.#directory.groups.get(as)?.creator === this.#port.our);
     const name = as ?? (await this.#freeName(welcome.name));

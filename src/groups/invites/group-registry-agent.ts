@@ -22,7 +22,10 @@ export const ANSWERS_PATH = '/answers';
 const GROUP_PATH = '/group';
 const WELCOME_PATH = '/welcome';
 export const LINK_PATH = '/link';
-/** The mark of the poke that precedes a newcomer's subscription to {@link LINK_PATH}. */
+/**
+ * The mark of the poke in which a newcomer with an any-member link sends a member its request to join. The newcomer
+ * then subscribes to {@link LINK_PATH} for the answer.
+ */
 const LINK_REQUEST_MARK = 'link';
 const ATTEMPTS = 'attempts';
 const ASK_WIRE = '/ask';
@@ -62,7 +65,10 @@ export interface SavedGroup extends GroupCredentials {
    * same name that had only the user. The field is deleted once nobody needs the replaced group.
    */
   readonly before?: Predecessor;
-  /** `true` if the user left the group on another device, and `false` once they have opened it here since. */
+  /**
+   * `true` if the user left the group on another device, so that this device omits it from the list of groups that the
+   * app sees. `false` if the app has opened the group on this device since then. Otherwise absent.
+   */
   readonly isHidden?: boolean | undefined;
   /** The id of a group in which the user wrote alone, and whose content the user chose to copy into this one. */
   readonly replaces?: string;
@@ -274,8 +280,9 @@ export function directoryAgent(port: DirectoryPort): Agent {
 }
 
 /**
- * Turns an error into a refusal for a newcomer, with the error's `value` as the reason. An error without one, as from a
- * group that is closed or too busy, gives the reason `failed`.
+ * Turns an error into a refusal for a newcomer. A `HearsayError` may have a short reason, such as `full`, in its field
+ * `value`, and the newcomer gets that. Any other error, as from a group that is closed or too busy, gives the reason
+ * `failed`.
  */
 function refusalFor(error: unknown): Effect {
   return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');

@@ -52,8 +52,8 @@ export interface JoinRoute {
    */
   group(): Promise<InvitedTo | undefined>;
   /**
-   * Redeems the invite link's token, if this way of joining requires that before the newcomer asks to be admitted. A
-   * device that did not get in can use the link again.
+   * Presents the invite link's token to the inviter, which an ordinary invite requires before the newcomer asks to be
+   * admitted. For an any-member link, this does nothing. A device that did not get in can use the link again.
    */
   redeem(): Promise<void>;
   /** Asks for this device's admission, and gets the group's credentials. */
@@ -193,7 +193,10 @@ function unreachable(name: string | undefined, cause?: unknown): HearsayError {
   });
 }
 
-/** The errors for an inviter's refusals, beyond those that all invites share. */
+/**
+ * The error code and message for each reason with which an inviter may refuse to admit this device to a group. Refusals
+ * that an invite for a friendship can get as well are not listed here.
+ */
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   'bad-invite': [
     'HEARSAY_BAD_INVITE',

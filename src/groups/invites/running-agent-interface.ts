@@ -2,7 +2,7 @@
 import type { Observable } from 'rxjs';
 import type { AgentEvent, MarkedData } from '../../base/agent.ts';
 
-/** A running agent. An `App` satisfies this type. */
+/** A running agent. The handle that the node returns when it starts an agent (`App`) satisfies this type. */
 export interface RunningAgent {
   poke(mark: string, data: unknown): Promise<void>;
   peek(path: string): unknown;

@@ -20,7 +20,10 @@ export interface LinkRequest {
   readonly group: string;
   /** Identifies the invite link, by the hash of its secret token. */
   readonly link: string;
-  /** The signed grant of the first link key, copied from the invite link, for a member who has not received it yet. */
+  /**
+   * An invite link has one link key for each use, and contains the signed grant of the first of them. This is that
+   * grant, for a member who has not received it yet.
+   */
   readonly grant?: Uint8Array;
   /**
    * The link key that the newcomer has chosen. `name` is the newcomer's name. `signatures` are the link key's

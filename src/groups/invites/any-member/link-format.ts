@@ -28,8 +28,8 @@ export interface GroupPart {
   readonly rules: number;
   readonly places: number;
   /**
-   * The signed grant of the first link key. The newcomer shows it to members who have not synchronised with the inviter
-   * since the invite was made.
+   * An invite link has one link key for each use, and this is the signed grant of the first of them. The newcomer shows
+   * it to members who have not synchronised with the inviter since the invite was made.
    */
   readonly grant: Uint8Array;
   readonly isGuest: boolean;

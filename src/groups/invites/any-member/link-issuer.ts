@@ -1,6 +1,7 @@
 /**
- * The inviter's side of any-member links: makes and withdraws them, and follows their use. The membership log is the
- * source of truth about a link. The node's table of invites mirrors it, for `placesLeft` and for friendships.
+ * The inviter's side of any-member links: makes and withdraws them, and tracks who has used them. The membership log is
+ * the source of truth about a link. The node copies each use into its own table of invites, to tell the app how many
+ * uses a link has left, and adds the newcomer as a pal.
  */
 import { filter, firstValueFrom, merge, skipWhile } from 'rxjs';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -25,7 +26,10 @@ import { bytesOf, granting, withdrawal } from './link-statements.ts';
 import type { LinkTerms } from './link-statements.ts';
 
 interface Maintenance {
-  /** When {@link LinkIssuer.maintain} last failed for the group. */
+  /**
+   * When this node last failed to record who has used its invite links to the group, or to end their unusable link
+   * keys, in ms. A retry waits for some time after that.
+   */
   failedMs: number;
   /**
    * The group's array of grants at the time when the node's table of invites was last updated from it. Every change of
@@ -123,8 +127,9 @@ export class LinkIssuer {
   }
 
   /**
-   * Ends the link keys of the invites that are being revoked. If the filter names no single invite by its token, it
-   * also ends the link keys granted by the user's other devices.
+   * Revokes any-member invite links, by ending the grants of their link keys. `token` limits that to one link, and
+   * `group` to one group. Without a token, the links that the user's other devices have made are included. If `by` is
+   * set, as after a member's removal, it revokes only links by which a removed member has joined.
    */
   async takeBack({ token, group, by }: InviteFilter): Promise<void> {
     const { node, directory, running } = this.#port;
@@ -178,7 +183,10 @@ export class LinkIssuer {
     await firstValueFrom(merge(delivered$, handle.after(DELIVERY_MS)));
   }
 
-  /** Runs {@link maintain} now, and whenever the members of the group or this node's neighbours there change. */
+  /**
+   * Records who has used this node's any-member links to the group, and ends the link keys that nobody may use any
+   * more. It does so now, and whenever the members of the group or this node's neighbours there change.
+   */
   follow(handle: AnyHandle): void {
     if (this.#followed.has(handle)) return;
     this.#followed.set(handle, { failedMs: -Infinity, mirrored: undefined });

@@ -1,6 +1,7 @@
 /**
  * The newcomer's side of an any-member link (docs/protocol/joining.md, "The exchange"). It dials all members that the
- * link names, and asks them in the order in which they connect, until one admits it or knows that the link has ended.
+ * link names, and asks them in the order in which they connect, until one admits it or refuses for good, as when the
+ * link is used up.
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
@@ -140,11 +141,12 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Chooses the link key with which this device asks for admission. If two newcomers use the same key at two members,
-   * neither admission counts. So the keys are divided among the members that the invite link names, and a newcomer
-   * prefers the keys of the member that it asks. The first key is assigned to a member other than the inviter: the
-   * invite link itself carries that key's grant, so it may be the only key that such a member knows. A key that this
-   * device chose in an earlier attempt has top priority, since that attempt may have worked.
+   * Chooses the link key with which this device asks for admission. An invite link has a list of link keys, one for
+   * each use. If two newcomers use the same key at two members, neither admission counts. So the keys are divided among
+   * the members that the invite link names, and a newcomer prefers the keys of the member that it asks. The first key
+   * in the list is assigned to a member other than the inviter: the invite link itself carries that key's grant, so it
+   * may be the only key that such a member knows. A key that this device chose in an earlier attempt has top priority,
+   * since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places: maxUses } = this.#part;
@@ -153,8 +155,8 @@ export class LinkRedeemer implements JoinRoute {
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
       const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
-      // Order link keys of equal priority by a hash of this device's id and the key, so that newcomers who ask the same
-      // member pick different keys, and rarely have to choose again.
+      // `lane` says how much this device prefers the link key. Ties are broken by a hash of this device's id and the
+      // key, so that newcomers who ask the same member pick different keys, and rarely have to choose again.
       const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
       return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
     });
@@ -223,7 +225,7 @@ function isLocal({ code }: HearsayError): boolean {
 }
 
 /**
- * The error for a join by an any-member link that no member has served.
+ * The error to throw when this device has tried the members that an any-member link names, and none has admitted it.
  * @param errors the error from each member, earliest first
  */
 function nobodyError(errors: readonly HearsayError[]): HearsayError {
