@@ -42,7 +42,7 @@ export class AnnouncedKeepers {
     return new Map(told);
   }
 
-  /** Whether there is anything to {@link announce}. */
+  /** Whether friends have reported addresses that this device has not yet written to the group's shared map. */
   get hasPending(): boolean {
     return this.#pending.size > 0;
   }

@@ -21,7 +21,8 @@ export class KeeperAdapter {
         if (refused !== undefined) returned(keeper);
       });
     if (request.type === 'drop') return members.drop(request.storeId);
-    // All remaining types of request come from the lazily imported keeper client, so that module has loaded by now.
+    // The keeper client's code is imported lazily. Only that code makes the types of request that are handled below, so
+    // it has loaded by now.
     const code = keeperCode$.value!;
     if (request.type === 'redact')
       return void code.redact(keepers, our, request.job).then((how) => redacted(request.job, how));

@@ -75,7 +75,10 @@ export class KeeperSelection {
    * changes are passed on.
    */
   readonly #found = new Map<PeerId, string>();
-  /** The pending reasons to choose the group's keepers anew. */
+  /**
+   * The kinds of change, of the neighbours or of the keepers that members have published, that have happened and may
+   * require choosing the group's keepers anew.
+   */
   readonly #due = new Set<ReviewReason>();
 
   constructor(port: GroupKeepersPort) {
@@ -197,9 +200,10 @@ export class KeeperSelection {
   }
 
   /**
-   * The keepers as the app sees them. A keeper's `hasAll` stays false while taken-back content is being erased there,
-   * and until the keeper has this device's mailbox items, without which members cannot find the keeper's new store
-   * after a key rotation.
+   * The keepers as the app sees them. A keeper's `hasAll` tells the app that the keeper has all of this device's data.
+   * It stays false while taken-back content is being erased there, and until this device has posted its queued sealed
+   * boxes there. After a key rotation, members need the secret in those boxes to derive the id of the group's new
+   * store.
    */
   get #keepers(): readonly Keeper[] {
     return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
@@ -229,11 +233,15 @@ export class KeeperSelection {
     this.#mail.askForSecrets();
   }
 
-  /** Answers a member's mailbox item, if it needs an answer. @param item its content, which must be merged already */
+  /**
+   * Replies to a sealed box from a member with the current epoch secrets, if the box asks for them or lacks one of
+   * them.
+   * @param item the content of the box, which must be merged already
+   */
   answer(item: readonly Uint8Array[]): void {
     this.#mail.answer(item);
-    // `run` posts the queued sealed boxes after any action, even an empty one. The reply must leave now, since the user
-    // may close the app before the next tick.
+    // The line above may have queued a reply in a sealed box. Post it now, since the user may close the app before the
+    // next tick. `run` posts all queued boxes after it has called its argument, so an empty function will do.
     this.run(() => undefined);
   }
 
@@ -251,7 +259,7 @@ export class KeeperSelection {
     this.#mail.postFailed(keeper);
   }
 
-  /** Chooses the keepers anew. @param friends the peers that the user has added */
+  /** Sets the user's friends, who are the candidates for the group's keepers, and chooses the keepers anew. */
   befriend(friends: readonly PeerId[]): void {
     this.#friends = friends;
     this.review();
@@ -262,8 +270,9 @@ export class KeeperSelection {
   }
 
   /**
-   * Chooses the keepers anew if a change has made that necessary. A change of the neighbours matters only while the app
-   * shares a replica, which neighbours may be asked to store. Call it after each event.
+   * Chooses the keepers anew if the keepers that members have published, or the neighbours, have changed. The
+   * neighbours matter only while the app has shared data open, such as a Yjs document, which they may be asked to
+   * store. Call it after each event.
    */
   reviewIfDue(): void {
     if (!this.#due.has('told') && !(this.#due.has('neighbours') && this.#port.shared.size > 0)) return;

@@ -1,4 +1,7 @@
-/** The client side of the keeper protocol's requests: follow, read, put and close an encrypted store. I/O adapter. */
+/**
+ * The client side of the keeper protocol: the requests that subscribe to an encrypted store at a keeper, download its
+ * items, upload new ones, and make it read-only. I/O adapter.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
@@ -31,7 +34,8 @@ export class KeeperStoreClient {
   }
 
   /**
-   * Subscribes to the state of an encrypted store at a keeper: its chains' tips, and whether it is closed.
+   * Subscribes to the state of an encrypted store at a keeper: the number and hash of each chain's last item, and
+   * whether a member has made the store read-only.
    * @returns a function that unsubscribes
    */
   follow(keeper: PeerId, storeId: string, events: KeeperStoreEvents): () => void {

@@ -12,8 +12,8 @@
  * its own summary. The next member then appends the delta. So a chain heals after the keeper has evicted items, lost
  * its disk, or lied.
  *
- * After a key rotation the group gets a new store. Members first read the old one to its end, and the new chains begin
- * where the old ones end.
+ * After a key rotation the group gets a new store. Members first read the old one to its end, and upload to the new one
+ * only the data that the old one lacks.
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -143,7 +143,10 @@ export class KeeperSync {
     return [...this.#stores.values()].some(({ isClosed, isOld, isInside }) => isClosed && !isOld && !isInside);
   }
 
-  /** Whether a read is pending from a store at an online member, or at this device itself. */
+  /**
+   * Whether this device is still waiting for data from an encrypted store that a member of the group hosts. That member
+   * may be this device itself. A member that has not answered for a few ticks is disregarded.
+   */
   get isReading(): boolean {
     return [...this.#stores.values()].some((store) => {
       if (!store.isInside || store.idle > MAX_IDLE) return false;
@@ -218,7 +221,8 @@ export class KeeperSync {
   tick(nowMs: number): void {
     for (const [store, chain] of this.#all()) {
       const { job } = chain;
-      // A deadline that is too far ahead means that the clock was set back, and counts as expired.
+      // Time out the chain's running request. A deadline that is further ahead than the longest timeout shows that the
+      // clock was set back, and counts as expired, too.
       if (job !== undefined && (nowMs >= job.untilMs || nowMs < job.untilMs - PUT_TIMEOUT_MS)) {
         chain.job = undefined;
         if (job.type === 'put') markIncomplete(chain);
@@ -281,7 +285,8 @@ export class KeeperSync {
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
     for (const chain of [...store.chains.values()]) {
-      // A keeper may delete a store from before a key rotation, which is no fault.
+      // If the chain ends before this device's read position, report that the keeper has lost items. A store from
+      // before a key rotation is exempt, since a keeper is allowed to delete it.
       if (!store.isOld && chain.read[0] > stateOf(store, chain)[0]) this.#accuse(store, chain, 'lost', nowMs);
       chain.isUrgent ||= isFresh;
       if (isFresh || chain.sealed.id in chains) this.#advance(store, chain, nowMs);
@@ -350,7 +355,7 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /** Takes the keeper's answer to a `put`. */
+  /** Handles the keeper's answer to the upload of an item or a summary to a chain. */
   answered(on: string, id: string, refused: string | undefined, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -378,7 +383,7 @@ export class KeeperSync {
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
     this.#cursors.remember(store, chain);
-    // The replica may have changed during the upload, so the chain may need another.
+    // The replica may have changed during the upload, so check whether the chain needs a further upload.
     this.#advanceDependents(store, chain, nowMs);
     this.#finish(store, nowMs);
   }
@@ -415,7 +420,10 @@ export class KeeperSync {
     }
   }
 
-  /** Closes a store after a key rotation, so that a device without the new secret cannot change it. */
+  /**
+   * Stops uploading to a keeper's store after a key rotation, and asks the keeper to make it read-only, so that a
+   * device without the new secret cannot change it. This device still reads the store to its end.
+   */
   #retire(store: RemoteStore, nowMs: number): void {
     Object.assign(store, { isOld: true, idle: 0 });
     this.#port.retired?.add(store.keeper, store.sealed);
@@ -428,8 +436,9 @@ export class KeeperSync {
   }
 
   /**
-   * Unsubscribes from a store from before a key rotation once it is read to its end, or does not answer. The chains of
-   * the new store at the same keeper then start from the old chains' final summaries.
+   * Unsubscribes from a store from before a key rotation once it is read to its end, or its keeper does not answer. The
+   * last summary of each of its chains is handed to the new store at the same keeper, so that only newer data are
+   * uploaded there.
    */
   #finish(store: RemoteStore, nowMs: number): void {
     if (!store.isOld) return;
@@ -452,8 +461,8 @@ export class KeeperSync {
   #leave({ keeper, sealed, chains, isInside }: RemoteStore): void {
     this.#stores.delete(sealed.id);
     this.#port.unfollow(keeper, sealed.id);
-    // The read cursors for a store at a member are retained: the member may return, and its store survives key
-    // rotations.
+    // Delete this device's read positions in the store, unless a member of the group hosts it. That member may come
+    // back online, and its store, unlike that of an outside keeper, stays the same across key rotations.
     if (!isInside) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
   }
 
@@ -480,7 +489,8 @@ export class KeeperSync {
 
   /**
    * Starts the next request for a chain whose read or upload has ended, and then for the chains that had to wait for
-   * it: those of the same replica at other keepers and, after a priority replica, the others in its store.
+   * it. Those are the chains of the same replica at other keepers and, if this chain holds the membership log, which is
+   * read first, the other chains in its store.
    */
   #advanceDependents(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     this.#advance(store, chain, nowMs);
@@ -490,9 +500,9 @@ export class KeeperSync {
   }
 
   /**
-   * Starts the next job of an idle chain: fetching its summary, reading items, or uploading.
-   * @param isDue false if the job may wait for the next tick. By default it may, unless the chain is marked as urgent,
-   *   or its store is from before a key rotation
+   * Starts the next request for a chain that has none running: fetching its summary, reading items, or uploading.
+   * @param isDue false if the request may wait for the next tick. By default it may, unless the store is from before a
+   *   key rotation, or the chain has `isUrgent` set, as after a new link to the keeper or when the group closes
    */
   #advance(
     store: RemoteStore,
@@ -523,9 +533,10 @@ export class KeeperSync {
   }
 
   /**
-   * After a key rotation, an empty chain in the new store inherits the final summary of the same replica's chain in the
-   * old store, so that only newer data are uploaded. The inherited summary is discarded once a member has written to
-   * the new chain. If that chain is ever empty again, the keeper has lost its data, and everything must be uploaded.
+   * A key rotation starts a new store at the keeper. An empty chain there inherits the last summary of the same
+   * replica's chain in the old store. The data in that summary then count as uploaded, and only newer data go into the
+   * new chain. The inherited summary is discarded once a member has written to the new chain. If that chain is ever
+   * empty again, the keeper has lost its data, and everything must be uploaded.
    */
   #begin(store: RemoteStore, chain: RemoteChain): void {
     if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
@@ -547,11 +558,12 @@ export class KeeperSync {
 
   #isBusy(store: RemoteStore, chain: RemoteChain, nowMs: number): boolean {
     if (store.states === undefined || chain.job !== undefined || nowMs < chain.restUntilMs) return true;
-    // After a key rotation, the new store waits until the old one is read, since its chains begin where the old ones
-    // end.
+    // After a key rotation, the group's new store at a keeper is not used until this device has read the old one there.
+    // The new store gets only the data that the old one lacks.
     if (!store.isOld && [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper)) return true;
     const [, tip, mark] = stateOf(store, chain);
-    // Another member is uploading a delta in parts, so this device waits for the next part, up to the timeout.
+    // A chain with items and no summary hash (`mark`) shows that another member is uploading a delta as several items,
+    // and has not finished. Wait for the next item, up to the timeout.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
     // The same replica is being read from another keeper, which may bring the same data.
     if (this.#reading.get(chain.name)?.job?.type === 'read') return true;
@@ -569,7 +581,8 @@ export class KeeperSync {
 
   #read(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     const [last] = stateOf(store, chain);
-    // The keeper has rolled the chain back, and other members have appended to it since.
+    // This device has not read the chain's last item, and yet its read position is not before that item. So the keeper
+    // has lost items, and other members may have appended new ones under the same numbers. Read from the start.
     if (chain.read[0] >= last) chain.read = START;
     const [after, tip] = chain.read;
     if (after === 0) Object.assign(chain, { parts: [], isBroken: false });
@@ -587,12 +600,12 @@ export class KeeperSync {
     const { summary, claimed, isOpen } = chain;
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
     // After a read with missing or altered items, this device may lack data that the chain has. So it does not
-    // overwrite the chain's summary with its own until it has read the chain again. After a second fault it stops
-    // waiting for an intact read.
+    // overwrite the chain's summary with its own until it has read the chain again. It stops waiting for an intact read
+    // once the chain has had more than one recent failure: such a read, a timeout or a refusal.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
-    // A chain in the new store after a key rotation starts from the final summary of the old store's chain. That
-    // summary is uploaded even without a delta, or other members would conclude that the keeper has none of the
-    // replica's data.
+    // After a key rotation, an empty chain in the keeper's new store inherits the last summary of the same replica's
+    // chain in the old store. That summary is uploaded even if there are no new data, or other members would conclude
+    // that the keeper has none of the replica's data.
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
@@ -600,7 +613,7 @@ export class KeeperSync {
     const bytes = delta ?? NOTHING;
     // To notice whether the keeper has lost an earlier upload, compute `unclaimed`: the data that this device has never
     // uploaded. `claimed` is the summary that the chain had after this device's last upload. Usually the chain still
-    // has that summary. Then `unclaimed` equals the delta above, and need not be computed separately.
+    // has that summary. Then `unclaimed` equals the data that the chain lacks, which are computed already.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;
@@ -630,19 +643,23 @@ export class KeeperSync {
 
   /**
    * Whether to upload a replica to a store. Stores from before a key rotation, and keepers that only a departed member
-   * had announced, get nothing. The store that this device hosts for members gets a replica only when the app is
-   * closing that replica.
+   * had announced, get nothing. The store that this device hosts for members gets a replica only when the app stops
+   * sharing it, as when it closes a document.
    */
   #isForOthers({ isOld, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
 
-  /** A snapshot of the replica, if the chain is due for compaction. */
+  /**
+   * A snapshot of the whole replica, to upload in place of a delta so that the chain's earlier items can be dropped. It
+   * is tried every {@link COMPACT_EVERY} items, and returned only if it is much smaller than the chain.
+   */
   #wholeFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
     const [last, , , bytes] = stateOf(store, chain);
     if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
     const whole = replica.missing(null, MAX_DELTA_BYTES);
-    // A snapshot near the size limit of a delta may have been truncated, so it must not replace the chain's items.
+    // The replica stops encoding at the size limit that it is given. So a snapshot near that limit may be incomplete,
+    // and must not replace the chain's items.
     const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
     return isSmall ? whole : undefined;
   }
@@ -687,7 +704,11 @@ export class KeeperSync {
     return this.#port.sealErasable?.(chain.name, item, upload) ?? chain.sealed.seal(item);
   }
 
-  /** Whether a store may get uploads: it has data of the group already, or the group needs another keeper. */
+  /**
+   * Whether this device may upload to a store. It may if the store has data of the group already. An empty store needs
+   * a host at which this device may create one, and that host must be a member, or else fewer than {@link MAX_KEEPERS}
+   * keepers must have the group's data.
+   */
   #mayPut(store: RemoteStore): boolean {
     return (
       hasSomething(store) || (this.#port.mayBegin(store.keeper) && (store.isInside || this.keepers.size < MAX_KEEPERS))
@@ -695,8 +716,8 @@ export class KeeperSync {
   }
 
   /**
-   * Reports a faulty keeper, at most once an hour. Missing items are no fault if the keeper says in the chain's state
-   * that it has evicted the oldest items.
+   * Reports to the app that a keeper has lost or altered items, at most once an hour. Nothing is reported if the keeper
+   * itself says that it has evicted the chain's oldest items, or if it is a member of the group.
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);

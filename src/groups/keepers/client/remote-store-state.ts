@@ -6,10 +6,13 @@ import type { ChainState } from '../server/wire.ts';
 import type { ChainItem } from './chain-format.ts';
 import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
 
-/** The largest delta: 4 MiB, as between members. */
+/** The largest delta that is uploaded to a keeper: 4 MiB, the same limit as in anti-entropy between members. */
 export const MAX_DELTA_BYTES: number = 4 * 2 ** 20;
 const MAX_PARTS: number = MAX_DELTA_BYTES / PART_BYTES;
-/** The backoff of a chain after a fault, in ms. It doubles with each fault, and resets after an hour without one. */
+/**
+ * How long this device first pauses its requests for a chain after a failure (a timeout, a refusal, or missing or
+ * altered items), in ms. The pause doubles with each failure, and resets after an hour without one.
+ */
 const REST_MS = 1_000;
 const MAX_REST_MS: number = 24 * 60 * 60 * 1000;
 export const WELL_MS: number = 60 * 60 * 1000;
@@ -80,7 +83,7 @@ export type ChainJob =
       /** How many parts of the delta were sent, each as one item. */
       sent: number;
       after: string;
-      /** The number and hash of the item that was sent last. */
+      /** The number and hash of the last item that this upload has sent to the keeper. */
       cursor: ChainCursor;
     };
 
@@ -100,13 +103,16 @@ export interface RemoteStore {
   /** The chains, by replica name. */
   readonly chains: Map<string, RemoteChain>;
   /**
-   * The final summaries of the chains in the store from before the last key rotation, by replica name. This store's
-   * chains begin there.
+   * By replica name, the last summary of each chain in the store that this one replaced at a key rotation. The data in
+   * those summaries count as uploaded, so this store gets only newer data.
    */
   readonly before: Map<string, unknown>;
-  /** The ticks for which this device has waited in vain for the keeper. `Infinity` after a refusal. */
+  /**
+   * How many ticks this device has waited for the keeper to send the store's state or, if the store is from before a
+   * key rotation, its remaining items. `Infinity` if the keeper has refused the subscription to the store.
+   */
   idle: number;
-  /** When a fault of this store was last reported to the app, in ms. */
+  /** When this device last told the app that the keeper has lost or altered items of this store, in ms. */
   accusedMs: number;
 }
 
@@ -127,7 +133,10 @@ export interface RemoteChain {
   parts: Uint8Array[];
   /** True if the current pass over the chain's items has found one missing, altered or malformed. */
   isBroken: boolean;
-  /** When to read the whole chain again after a fault, in ms. 0 during that read, and `Infinity` without a fault. */
+  /**
+   * When to read the whole chain again, after a read has found items missing or altered, in ms. 0 while it is being
+   * read again, and `Infinity` if there is no need to.
+   */
   againMs: number;
   job: ChainJob | undefined;
   /** A cache of the last summary whose keyed hash, the mark, was computed. */
@@ -139,8 +148,8 @@ export interface RemoteChain {
   /** True if the chain at the keeper has everything that this device has of the replica. */
   isDone: boolean;
   /**
-   * True if the app is closing the replica. Its last changes must then be uploaded to the store that this device hosts
-   * for members, so that they can still fetch them.
+   * True if the app stops sharing the replica, as when it closes a document or the group. The replica's last changes
+   * must then be uploaded to the store that this device hosts for members, so that they can still fetch them.
    */
   isLeaving: boolean;
   /**
@@ -233,7 +242,10 @@ export function hasSomething({ states }: RemoteStore): boolean {
   return [...(states?.values() ?? [])].some(hasBegun);
 }
 
-/** The number of puts that a delta needs. An empty delta needs one, for the summary. */
+/**
+ * The number of requests that it takes to upload a delta to a keeper, one for each {@link PART_BYTES}. An empty delta
+ * takes one, which carries only the chain's new summary.
+ */
 export function partsIn(bytes: Uint8Array): number {
   return Math.max(1, Math.ceil(bytes.length / PART_BYTES));
 }
@@ -265,7 +277,10 @@ export function comesNext(
   return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
 }
 
-/** Whether a delta is within the size limit for one upload, and the resulting summary is known. */
+/**
+ * Whether a delta can be uploaded to a keeper: it is within the size limit, and the replica could compute the summary
+ * that the chain will have with it.
+ */
 export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }>): boolean {
   return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
 }
@@ -288,12 +303,15 @@ export function markIncomplete(chain: RemoteChain): void {
   chain.isDone = false;
 }
 
-/** Pauses all requests for the chain after a fault. */
+/** Pauses all requests for the chain, after a request has timed out or was refused, or uploaded data went missing. */
 export function backOff(chain: RemoteChain, nowMs: number): void {
   chain.restUntilMs = nowMs + nextBackoffMs(chain, nowMs);
 }
 
-/** Counts a fault of the chain. @returns the exponential backoff that follows it, in ms */
+/**
+ * Counts a failure on the chain: a timeout, a refusal, or missing or altered items.
+ * @returns how long to wait before trying again, in ms, which doubles with each recent failure
+ */
 export function nextBackoffMs(chain: RemoteChain, nowMs: number): number {
   chain.faults = nowMs > chain.faultMs + WELL_MS ? 1 : chain.faults + 1;
   chain.faultMs = nowMs;

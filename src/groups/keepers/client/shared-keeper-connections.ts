@@ -33,7 +33,10 @@ const MAX_UNOPENED = 64;
 interface Gate {
   readonly followers: Set<() => void>;
   isOpen: boolean;
-  /** The subscription to this device's mailbox, once the keeper has accepted a group. */
+  /**
+   * The subscription to this device's mailbox at the keeper. It starts once the keeper has accepted any group's
+   * subscription to a store.
+   */
   mailbox: RemoteWatch | undefined;
   asks: (() => void) | undefined;
   /** Whether the keeper has told its name or its addresses, as it does to friends. */
@@ -148,8 +151,8 @@ export class SharedKeeperConnections extends KeeperStoreClient {
       if (gate.followers.delete(start) && gate.followers.size === 0) this.#leave(keeper, gate);
       if (gate.asks !== start) return;
       gate.asks = undefined;
-      // Only one group at a time tests whether the keeper accepts subscriptions. That group is unsubscribing before it
-      // got an answer, so a waiting group takes over.
+      // Until a keeper has accepted a subscription, only one of this node's groups subscribes, and the others wait for
+      // the result. That one group is now unsubscribing without an answer, so a waiting group subscribes in its place.
       const [next] = gate.waiting;
       if (next !== undefined && gate.waiting.delete(next)) next();
     };

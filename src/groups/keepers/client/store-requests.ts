@@ -84,7 +84,7 @@ export class StoreRequests {
         runEvent((keeperSync, nowMs) => keeperSync.receivedState(storeId, state, nowMs));
       },
       lost: () => {
-        // The open requests for this store will never be answered.
+        // The link to the keeper is lost, so cancel the open requests for this store: they will never be answered.
         for (const [endOne, on] of this.#asked) if (on.storeId === storeId && this.#asked.delete(endOne)) endOne();
         runEvent((keeperSync) => keeperSync.lost(storeId));
       },

@@ -29,7 +29,10 @@ export function wrap({ item, tip = NO_TIP }: Unwrapped): Uint8Array {
   return concat([head, item]);
 }
 
-/** Strips the header that makes a chain's item replaceable. An item without that header is returned as it is. */
+/**
+ * A chain item that its uploader may later overwrite at the keeper, to erase content, has an extra header. This strips
+ * that header. An item without it is returned as it is.
+ */
 export function unwrap(bytes: Uint8Array): Unwrapped {
   if (bytes[0] !== FORM || bytes.length <= TIP_BYTES) return { item: bytes };
   const tip = readHex(bytes, 1, TIP_BYTES);

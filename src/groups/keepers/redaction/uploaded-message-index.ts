@@ -108,8 +108,8 @@ export class Uploads {
   /** The database keys of the index entries whose uploads hold taken-back messages, and so wait for a redaction. */
   readonly #due: Set<string>;
   /**
-   * The database keys that mark messages which were erased before the keeper client had loaded. `startDue` schedules
-   * their redactions.
+   * A message may be taken back before this lazily imported code has loaded, and is then noted in the database. These
+   * are the keys of such notes. `startDue` schedules the erasure of their messages at keepers.
    */
   readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();

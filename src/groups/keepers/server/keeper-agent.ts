@@ -122,8 +122,8 @@ class Keeper {
   readonly #followed: string[] = [];
   /**
    * Devices that have collected an item from their mailbox. They may post to mailboxes, so that they can reply. Any
-   * other sender has to be a friend of the keeper or name an existing store, and the only store that such a device
-   * knows may have expired.
+   * other sender has to be a friend of the keeper, or give the id of an existing store. A device that was away for long
+   * may be unable to do that, since the only store whose id it knows may have expired.
    */
   readonly #readers = new Set<PeerId>();
   /**
@@ -152,9 +152,9 @@ class Keeper {
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
     this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
-    // The database's files may still contain items that were deleted before this start. `#hasRemains` makes the next
-    // cleanup purge them. It is set only after the cleanup at the start has run, or every start would rewrite the files
-    // of all stores.
+    // The database's files may still contain the bytes of items that were deleted before this start. `#hasRemains`
+    // makes the next daily cleanup (`tidy`) rewrite the files without them. The flag is set only after the call of
+    // `tidy` above, or every start would rewrite the files of all stores.
     this.#hasRemains = saved.length > 0;
     return effects;
   }

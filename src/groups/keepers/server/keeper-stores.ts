@@ -105,7 +105,7 @@ export class KeeperStores {
   /** The bytes in use, by the device that each store counts against. */
   readonly #shares = new Map<string, number>();
   readonly #personOf: PersonOf;
-  /** The writes of the current request. */
+  /** Collects the writes to the keeper's disk that the running method causes, for that method to return. */
   #changes: KeeperWrite[] = [];
   readonly #changed = new Map<Chain, KeeperStore>();
 
@@ -313,7 +313,7 @@ export class KeeperStores {
   /**
    * Evicts one file or item. It picks the friend whose stores take the most bytes, and within that friend's stores the
    * person who uploaded most. That person loses the oldest file, or else the oldest item of the largest chain. Stores
-   * that a key rotation has closed come first, since their items are older.
+   * that members have made read-only after a key rotation come first, since their items are older.
    */
   #makeRoom(): void {
     const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;

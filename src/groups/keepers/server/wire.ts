@@ -104,12 +104,15 @@ export interface Put {
   /** The encrypted item. It is empty if only the summary changes. */
   readonly item: Uint8Array;
   /**
-   * The encrypted summary of the whole chain. It and its keyed hash, `mark`, are empty while more parts of the delta
-   * follow.
+   * The encrypted summary of the whole chain. A large delta is uploaded as several items, and in all uploads but the
+   * last, this field and the summary's keyed hash, `mark`, are empty.
    */
   readonly summary: Uint8Array;
   readonly mark: string;
-  /** The number of parts of the snapshot that this item completes, or 0 if it completes none. */
+  /**
+   * A snapshot of a whole replica is uploaded as one or more items. If this item is the last of a snapshot, this is the
+   * number of the snapshot's items. Otherwise it is 0.
+   */
   readonly whole: number;
   /**
    * The id of an existing store at this keeper. If this upload creates a new store, that store is charged to the
