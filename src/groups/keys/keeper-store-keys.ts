@@ -11,7 +11,7 @@ import type { ChainKeys, KeeperStoreKeys } from '../keepers/client/remote-store-
 
 const NONCE_BYTES = 12;
 const encoder = new TextEncoder();
-/** The associated data of every item. */
+/** The fixed label that ChaCha20-Poly1305 authenticates as associated data with every item for a keeper's store. */
 const USE: Uint8Array = encoder.encode('keeper');
 
 /**

@@ -47,20 +47,23 @@ export interface KeyRules {
    * have dropped the grant.
    */
   isWithheld?(grant: EvaluatedGrant): boolean;
-  /** Ids of grants that do not count, although their devices may have received the group's credentials and secrets. */
+  /**
+   * The ids of `add` statements that do not count although their signer is still a member. The devices that they name
+   * may have received the group's credentials and secrets from that signer.
+   */
   readonly refused?: readonly string[];
 }
 
 export class KeyAccess {
   /**
    * Grants that are in force although a removal should have ended them, each with that removal. Either the removal
-   * stopped counting because its author was removed in turn, or a node signed the grant automatically before it had
-   * received the removal.
+   * stopped counting because its author was removed in turn, or a node that had not received the removal admitted the
+   * device again without asking its user, as it does for that user's other devices.
    */
   readonly undone: ReadonlyMap<EvaluatedGrant, SignedStatement<Removal>>;
   /**
-   * Devices that are members only because a concurrent change has undone a removal: the removed devices themselves, and
-   * those whom they admitted afterwards.
+   * Devices that are members only because a removal has lost its effect, as when its author was removed concurrently:
+   * the removed devices themselves, and those whom they admitted afterwards.
    */
   readonly suspended: readonly PeerId[];
   /**
@@ -69,8 +72,9 @@ export class KeyAccess {
    */
   readonly #announced: ReadonlySet<EvaluatedGrant>;
   /**
-   * Grants that a current `secret` statement lists as ended, but whose removal may never count, since its author lacks
-   * the role for it. The next group key includes their devices again.
+   * A key rotation (a `secret` statement) lists the grants that its author knew to have ended. These are the grants
+   * that a current one lists, but whose removal may never count, since the remover lacks the role for it. The next
+   * group key includes their devices again.
    */
   readonly #overruled: readonly EvaluatedGrant[];
   readonly #grants: readonly EvaluatedGrant[];
@@ -97,9 +101,9 @@ export class KeyAccess {
     const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
-    // Find the grants whose removal once counted, and has been undone by a concurrent change. A stored removal that
-    // does not count is no evidence, since a removed member can sign any number of those. So this device, or the author
-    // of a `secret` statement, must once have seen the grant as ended.
+    // Find the grants whose removal once counted and no longer does, as when its author was removed concurrently. A
+    // stored removal that does not count is no evidence, since a removed member can sign any number of those. So this
+    // device must once have seen the grant as ended, or a key rotation (a `secret` statement) must list it as ended.
     const doubtful = open.filter((grant) => named.has(tagOf(grant)) || witnessed.has(grant.add));
     const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
@@ -158,9 +162,9 @@ export class KeyAccess {
   }
 
   /**
-   * Whether a grant is valid only because a concurrent change has undone a removal. The undone removal had ended either
-   * the grant itself or, in the tree of inviters, an ancestor. In the second case, the removal did not list as still
-   * valid (`keeps`) the `add` through which the grant descends from that ancestor.
+   * Whether a grant is valid only because a removal has lost its effect, as when its author was removed concurrently.
+   * That removal had ended either the grant itself or, in the tree of inviters, an ancestor. In the second case, the
+   * removal did not list as still valid (`keeps`) the `add` through which the grant descends from that ancestor.
    */
   #isUndone(grant: EvaluatedGrant): boolean {
     return (
@@ -171,8 +175,8 @@ export class KeyAccess {
 }
 
 /**
- * Detects a grant that would readmit a removed device by accident: a node signed it without asking its user, and before
- * it had heard of the removal.
+ * Detects a grant that would readmit a removed device by accident. A node admits its user's other devices
+ * automatically, and may do so before it has heard that one of them was removed.
  * @returns the grant paired with that removal, or an empty list
  */
 function overtaken(
@@ -191,9 +195,9 @@ export function isLinkKey({ isKey, home }: EvaluatedGrant): boolean {
 }
 
 /**
- * The short id by which a `secret` statement excludes a device from the group key when the device's `add` does not
- * count. It is the last bytes of the `add`'s id. The first bytes cannot be used: listing them tells members that a
- * removal has ended the grant, whereas this `add` may yet come to count.
+ * A key rotation (a `secret` statement) lists the grants that it excludes from the new key, normally by the first bytes
+ * of their ids, which tells members that a removal has ended them. An `add` that does not count has to be excluded,
+ * too, but may yet come to count. So it is listed by the last bytes of its id, which this function returns.
  */
 function voidTagOf(id: string): string {
   return id.slice(-2 * TAG_BYTES);

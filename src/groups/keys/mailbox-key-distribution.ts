@@ -1,7 +1,8 @@
 /**
- * Key distribution through the mailboxes of keepers (docs/protocol/sealed-boxes.md). A device that lacks an epoch
- * secret derives another keeper store than the other members use, so sealed boxes are its only way back. Three rules
- * bring all devices to one store again, after any absence:
+ * Key distribution through the mailboxes of keepers (docs/protocol/sealed-boxes.md). The id of a group's store at a
+ * keeper derives from the group key. So a device that lacks an epoch secret cannot find the store that the other
+ * members use, and only a sealed box can bring it that secret through a keeper. Three rules bring all devices to one
+ * store again, after any absence:
  *
  *   - The author of a secret sends it to every device.
  *   - A device that may have missed a box asks every device for the secrets.
@@ -63,8 +64,8 @@ export interface ReachableKeepers {
   /** All reachable keepers, including those that store nothing under the current group key yet. */
   readonly answering: readonly PeerId[];
   /**
-   * Whether a member has closed the keeper store of this device's group key, which shows that the member has a newer
-   * epoch secret.
+   * Whether a member has asked a keeper to make the store for this device's group key read-only. Members do that after
+   * a key rotation, so it shows that there is a newer epoch secret than this device has.
    */
   readonly isClosed: boolean;
 }
@@ -90,16 +91,17 @@ const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** How long keepers of release 9ff840f retain a sealed box, in ms. */
 const MAILBOX_TTL_MS: number = 30 * DAY_MS;
 /**
- * How long a device waits for a sealed box with the new secret after it learns that the keeper store was closed, before
- * it asks for the secrets, in ms (our choice). It is a little less than the 5 s between two ticks, so that the wait
- * ends within about one tick.
+ * After a key rotation, members make the group's old store at a keeper read-only. A device that sees this, and lacks
+ * the new epoch secret, waits this long for a sealed box with it before it asks the members, in ms (our choice). It is
+ * a little less than the 5 s between two ticks, so that the wait ends within about one tick.
  */
 const CLOSED_MS = 4_000;
 /** The first back-off before posting again to a keeper that refuses, in ms. It doubles, up to a day. */
 const FIRST_BACKOFF_MS = 5_000;
 /**
- * The marker at the end of each sealed box whose content continues in another box. It has the length of an epoch
- * secret, so no receiver takes the box for a request, which has no secrets.
+ * The marker at the end of each sealed box whose content continues in another box. Receivers treat a box without any
+ * epoch secret as a request for the secrets. The marker has the length of a secret, so that a box with it is not
+ * mistaken for such a request.
  */
 const CONTINUED = new Uint8Array(SECRET_BYTES);
 /** The most bytes that CBOR adds to a list of byte strings, and to each of its items. */
@@ -145,7 +147,8 @@ export class MailboxKeyDistribution {
   }
 
   /**
-   * Records the current store at a keeper.
+   * Records the id of the store that the current group key selects at a keeper. A keeper accepts a sealed box from a
+   * non-friend only with the id of an existing store.
    * @param isSeen whether the keeper has shown that the store exists
    */
   noteStore(keeper: PeerId, isSeen: boolean): void {
@@ -172,9 +175,9 @@ export class MailboxKeyDistribution {
   writeGoodbye(): void {
     const { our, members } = this.#port;
     const ours = members.removalProofs.filter((proof) => authorOf(proof.at(-1)!) === our);
-    // In a group with roles, the boxes also carry the statements that prove the current key, since those include the
-    // succession by which a leaving owner names the next one. The goodbye comes last, since a box's last statement
-    // identifies its sender.
+    // In group protocol v3, the sealed boxes with this device's goodbye also carry `keyProof`: the statements that a
+    // receiver needs to accept the current epoch secrets. Those include the succession by which a leaving owner names
+    // the next one. The goodbye comes last, since a box's last statement identifies its sender.
     this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
   }
 
@@ -216,7 +219,11 @@ export class MailboxKeyDistribution {
     this.#save(this.#outbox.map((entry) => ({ ...entry, at: entry.at.filter((one) => one !== keeper) })));
   }
 
-  /** Asks for the epoch secrets if a sealed box may have been lost, and posts the boxes that the keepers lack. */
+  /**
+   * Posts the queued sealed boxes to the keepers that lack them. It first queues a request for the epoch secrets if
+   * this device may have missed one: it has reached no keeper for about a month, or members have made its store at a
+   * keeper read-only, as they do after a key rotation.
+   */
   flush({ keeping, answering, isClosed }: ReachableKeepers): void {
     if (answering.length === 0) return;
     const nowMs = this.#port.now();
@@ -260,8 +267,8 @@ export class MailboxKeyDistribution {
   }
 
   /**
-   * Encrypts and posts the boxes that a keeper lacks.
-   * @param hasStore whether the keeper has the current store
+   * Encrypts the queued sealed boxes that this keeper has not got yet, and posts them to its mailboxes.
+   * @param hasStore whether the keeper has a store for the current group key
    */
   #post(keeper: PeerId, hasStore: boolean): void {
     const { ring, members } = this.#port;
