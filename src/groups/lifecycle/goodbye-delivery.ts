@@ -7,18 +7,20 @@ import { after } from '../api/node-clock-rxjs-timer.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 
 /**
- * How long a group must be quiet before a goodbye counts as delivered, in ms (our choice). Members first fetch the
- * goodbye, and then ask for the last messages within this time.
+ * How long a group's members, keepers and anti-entropy progress must stay unchanged before this device's goodbye counts
+ * as delivered, in ms (our choice). A member fetches the goodbye first, and this gives it time to ask for the device's
+ * last messages.
  */
 const QUIET_MS = 250;
 
 /**
- * Signs another goodbye for each further grant that arrives, since a goodbye ends only the grants that this device
- * knew.
+ * Keeps this device out of a group that it has left. A goodbye ends only the grants that the device knew when it
+ * signed, so this signs another goodbye whenever a further grant for the device arrives.
  */
 export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   return shell.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people')).subscribe({
-    // A failure to sign can be ignored: the goodbye then does not count as delivered, so the leave stays pending.
+    // If signing the further goodbye fails, the error can be ignored: the device then does not consider its goodbye
+    // delivered, and goes on trying to leave.
     next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
     // An error of the group's update stream is ignored here, since `goodbyeDelivered$` reports it to the caller.
     error: () => undefined,

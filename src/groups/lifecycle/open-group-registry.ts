@@ -88,8 +88,8 @@ export class OpenGroupRegistry {
     this.#closing.set(handle, closing);
     if (entry !== undefined) entry.closing = closing;
     const over = (): void => {
-      // The app may have called `close` while a `leave` was running, which then failed. The cleanup is left to that
-      // `close`.
+      // The app may have called `close` while a `leave` was running, which then failed. The group is then still
+      // closing, and its entry in this registry is updated when the promise of that `close` settles.
       if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
       if (!handle.isClosed) this.#closing.delete(handle);
       if (entry === undefined) return;

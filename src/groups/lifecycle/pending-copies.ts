@@ -21,7 +21,10 @@ export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly Pend
   return values.sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, waiting]) => ({ ...waiting, key }));
 }
 
-/** Whether saved shared data have any content. An empty document is saved as zeros. */
+/**
+ * Whether the saved form of an app's shared data, such as a Yjs document, has any content. An empty document is saved
+ * as bytes that are all zero, so this looks for any other byte.
+ */
 export function hasBytes(value: unknown): boolean {
   if (isBytes(value)) return value.some((byte) => byte !== 0);
   return typeof value === 'object' && value !== null && Object.values(value).some(hasBytes);

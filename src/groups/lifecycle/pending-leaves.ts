@@ -69,7 +69,8 @@ export class PendingLeaves {
   #begin(id: string, group: SavedGroup): PendingLeave {
     const giveUp = new ReplaySubject<boolean>(1);
     const forget = (): void => void this.#running.delete(id);
-    // After a failure the pending leave stays on disk, and the next `resume` tries again.
+    // If delivering the goodbye fails, the record of the group that was left stays on disk. The next call of `resume`,
+    // as at the node's next start, tries again.
     const pending = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
     this.#running.set(id, pending);
     return pending;

@@ -36,7 +36,10 @@ export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
   else findOutdated(handle, clock, (person) => report(person, OUTDATED));
 }
 
-/** A device that was admitted after the upgrade is not in the previous topic, so it can reach nobody who is behind. */
+/**
+ * Finds the people with a device that has not followed the group's upgrade. Call it if this device was admitted after
+ * the upgrade: it is then not in the previous topic, and cannot reach those devices.
+ */
 function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): void {
   const shell = handle.shell!;
   handle.people$.pipe(takeWhile(() => handle.shell === shell)).subscribe((people) => {
@@ -46,9 +49,10 @@ function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): vo
 }
 
 /**
- * Finds the devices that stay behind although they are neighbours in a previous topic. Such a device sees nothing that
- * is signed under the new version, so a removal by it keeps none of that. The check runs at each update of the group,
- * and needs no timer: the risk grows only when somebody writes.
+ * Finds the devices that are neighbours in a previous topic, and still do not follow the group's upgrade. Such a device
+ * sees nothing that is signed under the new protocol version. So if it removes somebody, all that this person has
+ * signed since the upgrade stops counting. The check runs at each update of the group, and needs no timer: the risk
+ * grows only when somebody writes.
  */
 function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) => void): void {
   const shell = handle.shell!;
@@ -59,7 +63,7 @@ function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) =
     sinceMs = new Map(behind.map((device) => [device, sinceMs.get(device) ?? nowMs]));
     for (const [device, ms] of sinceMs) if (nowMs - ms >= FOLLOW_MS) found(shell.members.members.get(device)!.person);
   };
-  // The group's handle reports a failure of the shell.
+  // An error of these streams is ignored here, since the group's handle reports it to the app.
   merge(shell.updates$, shell.earlier!.updates$)
     .pipe(takeWhile(() => handle.shell === shell))
     .subscribe({ next: check, error: () => undefined });
@@ -70,8 +74,8 @@ function earlierNeighboursOf({ earlier }: GroupShell): readonly PeerId[] {
 }
 
 /**
- * Whether another member has yet to follow the upgrade. A device that never signed a profile is a newcomer or the spare
- * key of a backup, and has nothing to follow.
+ * Whether another member has yet to move to the group's new protocol version, which it shows by signing a profile
+ * there. A device that never signed any profile is a newcomer or the spare key of a backup, and is not counted.
  */
 function isBehind({ our, members }: GroupShell, device: PeerId): boolean {
   return device !== our && members.isIn(device) && members.hasProfile(device) && members.isBehind?.(device) === true;

@@ -78,8 +78,9 @@ export class RunningGroups {
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
   /**
-   * The groups that this node runs briefly before it has saved them, to inspect a group that another device of the user
-   * has, by topic. Each promise settles when that run has ended, and opening the same group waits for it.
+   * This node may run a group of another of the user's devices briefly, without saving it, to decide whether it should
+   * replace a local private group of the same name. These promises, by topic, settle when that inspection is over.
+   * Opening the same group waits for them.
    */
   readonly #visits = new Map<string, Promise<unknown>>();
   /**
@@ -142,8 +143,8 @@ export class RunningGroups {
   }
 
   /**
-   * Runs a group that has no local name yet, for as long as `look` takes. Opening the same group waits until the visit
-   * is over.
+   * Runs a group that this node has not saved, so that the callback `look` can inspect it, and closes it afterwards.
+   * Opening the same group in the normal way waits until then.
    */
   visit<T>(group: SavedGroup, look: (shell: GroupShell) => Promise<T>): Promise<T> {
     const topic = topicOf(group);
@@ -172,7 +173,10 @@ export class RunningGroups {
 
   readonly #isOwn = (device: PeerId): boolean => this.own?.inside.includes(device) === true;
 
-  /** The retention for a group that the app has not opened, so that it loses no messages that the app may want. */
+  /**
+   * The retention for a group that the app has not opened, and so has set no limits for. It allows any number of
+   * messages, up to half of the node's byte limit for saved values, so that none that the app may want is pruned.
+   */
   get #fullRetention(): Retention {
     return { messages: Number.MAX_SAFE_INTEGER, bytes: Math.floor(this.#port.limits.maxSavedBytes / 2) };
   }
@@ -308,7 +312,7 @@ export class RunningGroups {
 
   async #start(name: string, keep: Retention, mayCreate: boolean = true): Promise<AnyHandle> {
     const code = await load();
-    // The group may have been left while the caller waited.
+    // The user may have left the group, which deletes its record, while the code was loading.
     if (!mayCreate && !this.#directory.groups.has(name)) throw noGroupError(name);
     const { our: creator, groupProtocol: rules } = this.#port;
     if (!this.#directory.groups.has(name))
@@ -342,6 +346,9 @@ export class RunningGroups {
   /**
    * Starts the group that is saved under the handle's name, and attaches the handle to it. If the group replaces an
    * earlier one, that one's content is copied over first.
+   *
+   * This method must not await a write of the `groups` agent, which would deadlock: that agent saves nothing while it
+   * admits a newcomer, and the admission waits for this method.
    */
   async #follow(handle: AnyHandle, keep: Retention): Promise<AnyHandle> {
     const { runGroup } = await load();
@@ -349,8 +356,8 @@ export class RunningGroups {
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
     const ending = (before ?? group.began) === undefined ? undefined : await loadEnding();
-    // The `groups` agent saves nothing while it admits a newcomer, and that admission waits for this method. So
-    // awaiting a write of that agent here would deadlock.
+    // Wait until any brief inspection of this group by the method `visit` is over, so that the group does not run
+    // twice.
     await this.#visits.get(topicOf(group));
     const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);

@@ -39,7 +39,8 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
         const said = { data: copyData(data), changes, origin: core.protocol.hasOrigins ? origin : undefined };
         const copy = copies.get(origin);
         if (origin === undefined || copy === undefined) core.append(said);
-        // Another device of the user has sent this message already, but without this device's edit, so send the edit.
+        // Another device of the user has already copied this message into the new group. If that copy lacks an edit
+        // that this device made in the replaced group, send the edit.
         else if (editedBy === our && copy.changes === undefined && !isSame(copy.data, data))
           core.append({ data: said.data, changes: { id: origin, isTakenBack: false } });
         core.save({ [key]: undefined });
