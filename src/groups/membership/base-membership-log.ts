@@ -11,8 +11,8 @@ import type { BaseRoster } from './base-roster.ts';
 import type { Statement } from './statement-types.ts';
 
 /**
- * The most ids of received and dropped statements that a membership log remembers, so that anti-entropy does not
- * request them again. The limit is as high as the number of statements that may count.
+ * A membership log remembers the ids of statements that it received and did not store because they do not count, so
+ * that anti-entropy does not request them again. This is the most such ids: as many as the statements that may count.
  */
 const MAX_UNUSED = 4_096;
 
@@ -28,8 +28,8 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
   protected readonly our: PeerId;
   protected readonly roster: All;
   /**
-   * Ids of received statements that were dropped, which anti-entropy must not request again. A change of the membership
-   * log clears the set, since they may count then.
+   * The ids of statements that were received and not stored because they do not count. Anti-entropy must not request
+   * them again. A change of the membership log clears the set, since they may count then.
    */
   protected readonly unused: Set<string> = new Set<string>();
 

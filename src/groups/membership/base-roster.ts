@@ -111,10 +111,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A device that was admitted several times may have been removed once and have left another time. The later event
-    // decides. A goodbye was the later event if the device knew of all its grants when it signed. That is so if the
-    // goodbye ends all the grants, or if it ends one and its field `knew`, the number of grants that had ended before,
-    // accounts for the rest.
+    // A device that was admitted several times may have been removed once and have left another time. It counts as
+    // having left if its goodbye came last, that is, if it knew of all its grants when it signed the goodbye. That is
+    // so if the goodbye ends all the grants. It is also so if the goodbye ends one, and its field `knew`, the number of
+    // the device's grants that had already ended, equals at least the number of the others.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -163,7 +163,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return (this.#profiles = { ofDevice: new Map(profiles.map((one) => [one.by, one])), names });
   }
 
-  /** Whether the device is the spare key of a backup: a further device of a person that has signed no profile. */
+  /**
+   * Whether the device is the spare key of a backup. Such a key is recognised as a member that is not its person's
+   * first device, and that has signed no profile.
+   */
   isSpare(device: PeerId): boolean {
     const { isIn, person } = this.members.get(device) ?? { isIn: false };
     return isIn && person !== device && this.profileBy(device) === undefined;
@@ -235,8 +238,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       for (const { id, by, statement } of this.statements)
         if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
           asked.add(by);
-          // The signer of this uncounted `add` may have been removed and readmitted since. So the proof also needs the
-          // removals of the grant under which it signed.
+          // This `add` does not count, and the device is to be shown why. Its signer may have been removed and
+          // readmitted since. So also include the removals that ended the grant under which the `add` was signed.
           reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
         }
     }
@@ -263,8 +266,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
           // If two devices of one person remove each other, the one that was admitted first wins, provided that it has
-          // signed a statement that the other's removal would invalidate. So one such statement is included among the
-          // dependencies, for the peer that gets them to find the same winner.
+          // signed a statement that the other's removal would invalidate. So the result includes one such statement. A
+          // peer that has only the returned statements then finds the same winner.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }

@@ -1,7 +1,8 @@
 /**
- * Resolves conflicts between claims that exclude each other, such as mutual removals (docs/protocol/membership.md, "A
- * turn", step 2). A claim here is a statement, reduced to what it needs and what it excludes. A claim counts if no
- * counting claim excludes it. Where that leaves a cycle, the first claim of the cycle counts. Sans-I/O.
+ * Resolves conflicts between membership statements, such as mutual removals (docs/protocol/membership.md, "A turn",
+ * step 2). Each statement is reduced to a `Claim`: the statement that it depends on, and those that it would
+ * invalidate. A statement counts if no statement that counts invalidates it. If statements invalidate each other in a
+ * cycle, the first of them in the caller's order of priority counts. Sans-I/O.
  */
 
 export interface Claim {

@@ -8,8 +8,8 @@ import type { MembershipLog, MemberRole } from './membership-log.ts';
 export const RANKS: readonly MemberRole[] = ['owner', 'admin', 'member', 'reader'];
 
 /**
- * Every person who is or was in the group. A suspended device, whose removal was undone by a concurrent change, shows
- * as removed, since that removal is about to be repeated.
+ * Every person who is or was in the group. A device whose removal has lost its effect, as when the remover was removed
+ * concurrently, still shows as removed, since another member is about to sign that removal again.
  */
 export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();

@@ -25,7 +25,7 @@ export interface OwnProfile {
 export interface PastMembership {
   /** The signed removals by which the device left. */
   readonly goodbyes: readonly Uint8Array[];
-  /** The sequence number of the device's last message. `order` is that message's Lamport timestamp. */
+  /** The sequence number of the device's last message. The field `order` has that message's Lamport timestamp. */
   readonly number: number;
   readonly order: number;
 }
@@ -122,14 +122,15 @@ export interface MembershipLog {
   readonly grants: readonly Grant[];
   isIn(device: PeerId): boolean;
   /**
-   * Whether a device may get epoch secrets, messages and shared data: it is a member, and no removal of it is pending.
+   * Whether a device may get epoch secrets, messages and shared data. It must be a member, and nothing may show that it
+   * is about to be removed, such as a key rotation that excludes it and has arrived ahead of the removal.
    */
   mayRead(device: PeerId): boolean;
   /** True if a former member may have the current group key, so that nothing new may be encrypted with it. */
   readonly isKeyStale: boolean;
   /**
-   * Devices whose removal was undone by a concurrent change (`key-access.ts`). They count as members, but get no keys
-   * or messages until the removal is repeated.
+   * Devices whose removal has lost its effect, as when the remover was removed concurrently (`key-access.ts`). They
+   * count as members, but get no keys or messages while they wait for another member to sign the removal again.
    */
   readonly suspended: readonly PeerId[];
   /**
@@ -198,7 +199,10 @@ export interface MembershipLog {
   /** The id of a signed statement. */
   idOf(signed: Uint8Array): string;
   has(id: string): boolean;
-  /** Whether the statement is stored, or was received and dropped. Anti-entropy does not request it then. */
+  /**
+   * Whether the statement with this id is stored, or was received and discarded because it does not count. In both
+   * cases anti-entropy does not request it.
+   */
   knows(id: string): boolean;
   /**
    * Records that a peer sent the statements with these ids, so that anti-entropy does not request again those that the
@@ -219,8 +223,9 @@ export interface MembershipLog {
   // The methods below yield statements for this device to sign. Sign and merge each before asking for the next.
 
   /**
-   * Admits a device.
-   * @param isAutomatic no user asked for the grant, so it yields to a removal of the device that this node has not seen
+   * Yields the statement that admits a device.
+   * @param isAutomatic true if the node admits the device without asking its user. If it later turns out that the
+   *   device had been removed without this node knowing, the removal prevails over this grant
    */
   admit(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean): Iterable<object>;
   /**
@@ -238,10 +243,12 @@ export interface MembershipLog {
   revoke(grant: string): Iterable<object>;
   /** Rotates the group key: replaces all epoch secrets by a new one. */
   rotateKey(newSecret: () => string): Iterable<object>;
-  /** Announces the upgrade to v3. Only group protocol v2 has it. */
+  /**
+   * Yields the statement that upgrades the group to v3. Only the membership log of group protocol v2 has this method.
+   */
   upgrade?(): Iterable<object>;
   /**
-   * The statements that are due from this device, such as its profile.
+   * Yields the statements that this device signs without being asked and has not signed yet, such as its profile.
    * @param key returns this device's public key for sealed boxes
    */
   introduce(profile: OwnProfile, nowMs: number, key: () => Uint8Array): Iterable<object>;

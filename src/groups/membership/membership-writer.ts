@@ -40,7 +40,7 @@ export interface GroupMembersPort {
    * @returns the messages that stopped counting
    */
   changed(inside: readonly PeerId[]): readonly Entry[];
-  /** Called after {@link MembershipWriter.introduce} has signed something, such as a profile. */
+  /** Called after this device has signed a statement that no user asked for, such as its profile. */
   introduced(): void;
 }
 
@@ -53,7 +53,7 @@ export class MembershipWriter {
   #boxPublicKey: Uint8Array | undefined;
   /**
    * Whether this device was a member after the last merge of statements. It is also false if the device is a member
-   * only because a concurrent change has undone its removal.
+   * only because its removal has lost its effect, as when the remover was removed concurrently.
    */
   isIn: boolean;
   /**
@@ -76,7 +76,10 @@ export class MembershipWriter {
     return this.#port.sync.isCaughtUp && this.#port.sync.hasSummary('secrets');
   }
 
-  /** Signs overdue statements, and rotates the key if that is due. Call it every few seconds. */
+  /**
+   * Signs the statements that this device makes without being asked, such as its profile, if any are missing. Also
+   * rotates the group key if it is a month old, or an epoch secret stays missing. Call it every few seconds.
+   */
   tick(): void {
     this.introduce();
     this.#rotateIfDue();
@@ -265,11 +268,12 @@ export class MembershipWriter {
         reason:
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
-    // A concurrent change has undone a removal. This call signs that removal again, if this device has the authority.
+    // A removal has lost its effect, as when its author was removed concurrently. This call signs that removal again,
+    // if this device has the authority.
     this.introduce();
-    // This device may be the only one that saw the removal count before a concurrent change undid it. So it rotates the
-    // group key: the rotation's `secret` statement lists the removed grant, which records the removal on disk and tells
-    // the other members.
+    // This device may be the only one that saw the removal count before it lost its effect, as through the concurrent
+    // removal of its author. So it rotates the group key: the rotation's `secret` statement lists the removed grant,
+    // which records the removal on disk and tells the other members.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 
@@ -318,8 +322,9 @@ export class MembershipWriter {
   }
 
   /**
-   * Signs the statements that are due from this device: its `agree` and its profile, removals that confirm the goodbyes
-   * of others, and removals that replace undone ones.
+   * Signs the statements that this device makes without being asked, if any are missing: its `agree` and its profile, a
+   * removal of each device that has left, which makes its goodbye final, and a new removal for each that has lost its
+   * effect, as when its author was removed concurrently.
    */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;

@@ -69,13 +69,14 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Offers newly removed neighbours the proof of their removal. One that left by itself gets a few seconds to deliver
-   * its last messages instead. Call it after the members have changed.
+   * Offers each neighbour that has just been removed the statements that prove its removal. A neighbour that has left
+   * by itself gets no such offer, but a few seconds to deliver its last messages. Call it after the members have
+   * changed.
    * @param inside the neighbours who were members before
    */
   membersChanged(inside: readonly PeerId[]): void {
-    // A non-member whose messages are queued may just have sent its grant. With that grant, this device may now be able
-    // to prove to it why it is no member.
+    // A neighbour that is not known as a member may just have sent its grant, and that grant may not count. This device
+    // can now tell which statements invalidate it, so it offers them to each neighbour whose messages it has queued.
     for (const peer of this.#waiting.keys())
       if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))

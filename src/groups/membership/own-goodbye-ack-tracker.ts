@@ -7,7 +7,7 @@ import { asRecord, isRecord } from '../sync/summaries.ts';
 export class GoodbyeTracker {
   readonly #our: PeerId;
   readonly #members: MembershipLog;
-  /** Members who are being sent the goodbye, and have not acknowledged it. */
+  /** Members to whom this device is sending its goodbye, and who have not acknowledged it. */
   readonly #sentTo = new Set<PeerId>();
   /** Members who have the goodbye. One who has left, too, no longer counts, since it may never forward it. */
   readonly #receivers = new Set<PeerId>();

@@ -55,9 +55,16 @@ export class RemoveAndLeaveOperations {
   readonly #group: DeparturesHost;
   readonly #port: HandlePort;
   #online: ReadonlySet<PeerId> = new Set();
-  /** The wait for links to the user's other devices. It happens once, since some of them may be off for good. */
+  /**
+   * Resolves when the user's other devices are online, or after a timeout. Only the first change of roles waits for
+   * that, since some of those devices may be off for good.
+   */
   #linking: Promise<unknown> | undefined;
-  /** The latest shell that has reported an upgrade. The membership log of group protocol v1 does not record one. */
+  /**
+   * The group's I/O adapter (its shell) at the time when it last reported that members have upgraded the group. If that
+   * is still the current shell, this device has yet to follow. It is needed for group protocol v1, whose membership log
+   * does not record upgrades.
+   */
   #superseded: GroupShell | undefined;
 
   constructor(group: DeparturesHost, port: HandlePort) {
@@ -72,7 +79,10 @@ export class RemoveAndLeaveOperations {
     return shell.members.isUpgraded ?? shell === this.#superseded;
   }
 
-  /** The time that members still have to link to this device after the group was opened, in ms. */
+  /**
+   * After the group is opened, members who are online get {@link CATCH_UP_MS} to connect to this device. This is the
+   * rest of that period, in ms, or 0 once it is over.
+   */
   get #openingMs(): number {
     const sinceMs = this.#port.clock.now() - this.#group.openedMs;
     return sinceMs < 0 ? 0 : Math.max(0, CATCH_UP_MS - sinceMs);
@@ -117,8 +127,9 @@ export class RemoveAndLeaveOperations {
     const group = this.#group;
     const { shell, protocol } = group;
     const unheard = await this.#catchUp(devices, isUrgent);
-    // An upgrade waits for a running `leave`, which therefore must not wait for the upgrade. If an upgrade fails, this
-    // device stays behind all members, and the result says so.
+    // If the members have upgraded the group, upgrade here, too, unless this device is leaving: an upgrade waits for a
+    // running `leave`, so that would deadlock. If the group stays on its old version, this device may lack messages
+    // from anybody, so the result names all other people.
     if (group.shell === shell && this.isUpgradeDue && !group.isEnding)
       await this.#port.moves(protocol.successor).catch(() => undefined);
     if (group.shell !== shell) return this.unheard(devices, isUrgent);
@@ -130,7 +141,10 @@ export class RemoveAndLeaveOperations {
     return this.#group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
   }
 
-  /** Runs {@link unheard} in the group's current topic. */
+  /**
+   * Catches up with the online members in the group's current topic, without following an upgrade.
+   * @returns the names of the people who may hold messages or statements of these devices that this device lacks
+   */
   async #catchUp(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
     const group = this.#group;
     const others = (): readonly Person[] => this.#othersThan(devices());
@@ -146,7 +160,8 @@ export class RemoveAndLeaveOperations {
     if (!this.#online.has(this.#port.our)) return absent();
     await group.caughtUp(CATCH_UP_MS);
     const isInStep = (others().length === 0 && !isOpening) || (await this.#isInStep());
-    // The first neighbour to answer may be as far behind as this device, so a group that has just opened asks them all.
+    // Fetch the latest messages of the affected devices. If the group has just opened, fetch them from all neighbours:
+    // it may have synchronised with only one so far, which may lack as much as this device does.
     await this.#poll(isOpening ? [...devices(), ...group.shell!.topic.neighbours] : devices());
     return isInStep ? absent() : others().map(({ name }) => name);
   }
@@ -156,8 +171,9 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Waits until all other devices of the group are online, or have had their time since it was opened. Until then, a
-   * device that is running looks like one that is off. Keepers are read meanwhile.
+   * Waits until all other devices of the group are online, but at most until {@link CATCH_UP_MS} after the group was
+   * opened. Before that, a running device may not have connected yet, and looks like one that is off. Reading from
+   * keepers goes on during the wait.
    */
   async #awaitLinks(): Promise<void> {
     const group = this.#group;
@@ -197,9 +213,9 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Fetches the latest messages and statements of these devices by a round trip, since no summary announces a broadcast
-   * that is still in flight. A device announces its latest statements before it answers. One that does not answer only
-   * delays the caller.
+   * Asks neighbours directly for the latest messages and statements of these devices. Being in sync by anti-entropy is
+   * not enough, since a message that is still being flooded is in no neighbour's summary yet. A device that is asked
+   * announces its latest statements before it answers. If one does not answer, the caller is only delayed.
    * @param devices those that are about to be removed or to get another role, or the user's own
    */
   async #poll(devices: readonly PeerId[]): Promise<void> {
@@ -215,13 +231,14 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Waits up to {@link CATCH_UP_MS} until this device has caught up with a member, and returns whether it has. Members
-   * offer a restored device their messages only once they have its grant, which takes a few round trips.
+   * Waits up to {@link CATCH_UP_MS} until this device has caught up with a member, and returns whether it has. A device
+   * that was restored from a backup needs this time: members offer it their messages only once they have its grant,
+   * which takes a few round trips.
    */
   async #isInStep(): Promise<boolean> {
     for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
       let isInStep = false;
-      // A failed command proves nothing, so it counts as not caught up.
+      // If the group's core cannot be asked, as when it has closed, assume that this device has not caught up.
       await this.#group.command((core) => void ({ isInStep } = core.membership)).catch(() => undefined);
       if (isInStep || waitedMs >= CATCH_UP_MS) return isInStep;
       await firstValueFrom(this.#group.after(POLL_INTERVAL_MS));
@@ -261,11 +278,12 @@ export class RemoveAndLeaveOperations {
       if (successor) new RoleChangeSigner(roles!).expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
-    // Check the rights before the leave is recorded in `node.me`, or a refused call would hide the group on the user's
-    // other devices.
+    // Check that this device may remove these devices and name the successor, before the leave is recorded in
+    // `node.me`. Otherwise a call that is then refused would hide the group on the user's other devices.
     if (isIn() || successor) await group.command(expectAllowed);
     const unheardOnRoles = successor ? await this.catchUpOnRoles(isUrgent) : [];
-    // Even the goodbye of a single device undoes admissions that it has not seen: by its links, and from its backups.
+    // Decide whether to catch up with members first. That can matter even if only this device leaves: its goodbye
+    // invalidates any admission by its any-member links or its backups that it has not seen.
     const mayBeBehind = removesOthers() || (isIn() && (this.#openingMs > 0 || this.#hasLinkKeys));
     const behind = mayBeBehind ? await this.unheard(() => this.#peersAmong(devicesNow()), !removesOthers()) : [];
     if (mayBeBehind && this.isUpgradeDue) onUpgradeDue();
@@ -295,7 +313,8 @@ export class RemoveAndLeaveOperations {
     // If this was the only device that the group ever had, nobody needs its goodbye, and nobody can readmit it, so
     // there is nothing to deliver or to save.
     if (group.people.length === 0 && members.members.size === 1) return true;
-    // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
+    // A device that was removed has no goodbye to deliver, unless it has accepted a new invite since, and the grant
+    // from that invite has yet to arrive.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
       // Save this device's last sequence number, so that it reuses none if it is readmitted. That is needed if the
       // removal has invalidated its last messages, whose numbers members may have seen. It is always needed for the
@@ -313,8 +332,8 @@ export class RemoveAndLeaveOperations {
 
   /**
    * Saves this device's goodbyes and last sequence number, in case it is readmitted.
-   * @param known the sequence number up to which members can tell this device of its own messages on its return. If the
-   *   device has used no higher number, nothing needs saving
+   * @param known the last of this device's sequence numbers that members can tell it when it returns. If the device has
+   *   used no higher number, nothing needs saving
    */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;

@@ -11,7 +11,10 @@ export const CREATION = 'creation';
 interface Origin {
   /** The id of the grant under which the author signs. The creator's grant has the fixed id {@link CREATION}. */
   readonly place: string;
-  /** A Lamport timestamp within one person: one more than the highest that the author's person has used. */
+  /**
+   * A Lamport timestamp that only the devices of one person share: one more than the highest in any statement by the
+   * author or by another device of the same person.
+   */
   readonly count: number;
 }
 
@@ -27,8 +30,9 @@ export interface Add extends Origin {
   /** True if `device` is a link key: no member, but able to admit one device. */
   readonly isKey?: boolean | undefined;
   /**
-   * Set if a node signed the grant without asking its user: how many ended grants of the device the signer knew. A
-   * higher actual number shows that the signer had missed a removal, which then prevails.
+   * Set if a node signed the grant automatically, as it does for its user's other devices. It is the number of the
+   * admitted device's earlier grants that the signer knew to have ended. If more have ended, the signer had missed a
+   * removal, and that removal prevails over this grant.
    */
   readonly knew?: number | undefined;
   /** In v3: the id of the succession that named the owner whom this statement's author recognises. */
@@ -146,8 +150,8 @@ export interface Forget extends Origin {
 interface Unknown extends Origin {
   readonly type: 'unknown';
   /**
-   * In v2: true if the type is `upgrade`. Release 9ff840f does not know that type, so the statement must count like any
-   * unknown one.
+   * In v2: true if the statement's type on the wire is `upgrade`. Release 9ff840f does not know that type, and all
+   * releases must agree on which statements count. So the rules for unknown statements apply to it, with their quota.
    */
   readonly isUpgrade?: boolean;
 }
@@ -172,8 +176,8 @@ export const MAX_PER_GRANT = 128;
 export const MAX_REPLACED = 512;
 /**
  * In v2: the most statements of each type that count under one grant. If a device signs too many of `profile`, `secret`
- * or an unknown type, the newest count. Those quotas are above 1 so that older statements, which a removal of the
- * device has listed as still valid, can count as well.
+ * or an unknown type, the newest count. Those three quotas are above 1 because a removal of the device may list older
+ * statements as still valid, and these use the quota, too.
  */
 export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   add: MAX_PER_GRANT,

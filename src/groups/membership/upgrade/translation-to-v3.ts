@@ -22,8 +22,8 @@ import { groupBy } from '../v3/grant-tree.ts';
 export function translated(roster: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
   const all = [
     ...translateV1(roster).statements.filter((one) => !isRemoval(one)),
-    // Each v1 removal is translated separately, since a removal of v3 may leave one of them valid and invalidate
-    // another.
+    // The translation to v2 would combine all of an author's v1 removals of one device. Here each is translated
+    // separately, since a v3 removal of that author may list one of them as still valid, and not another.
     ...roster.statements.flatMap((one) => removalsIn(roster.evaluatedGrants, [one])),
     ...statements,
   ];

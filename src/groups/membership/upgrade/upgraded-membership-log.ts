@@ -105,8 +105,9 @@ export class UpgradedMembershipLog extends V3MembershipLog {
       return roster;
     };
     const all = rosterOf([...lasting, ...news]);
-    // In v1 newer grants can displace older ones, so the new statements are refused if that would drop a statement that
-    // a charter or a succession pins (lists in `keeps`).
+    // Under the rules of v1, a new grant can make an existing one stop counting, as when the group is at its size
+    // limit. So the new statements are refused if they would do that to a statement that a charter or a succession
+    // lists as valid (in `keeps`).
     const roster = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rosterOf(lasting);
     this.#v1 = roster;
     return roster.statements.length !== before.length || before.some(({ id }) => !roster.has(id));

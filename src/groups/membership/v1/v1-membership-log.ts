@@ -82,7 +82,10 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return this.canRemove(this.#our, device);
   }
 
-  /** Only removed devices are treated as non-members: v1 gives the whole membership log to any other neighbour. */
+  /**
+   * Whether anti-entropy treats this neighbour as a non-member. In v1 that holds only for a removed device. Any other
+   * neighbour, even an unknown one, may get the whole membership log.
+   */
   isOutside(peer: PeerId): boolean {
     return this.isRemoved(peer);
   }

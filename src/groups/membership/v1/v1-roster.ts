@@ -27,13 +27,13 @@ export type V1Statement =
     }
   | V1Removal
   /**
-   * A device names its person, and gives that person's name in plain form: reduced to the characters that release
+   * A device states which person it belongs to, and that person's display name, reduced to the characters that release
    * 8aa7245 accepts.
    */
   | { readonly type: 'profile'; readonly person: PeerId; readonly name: string; readonly at: number }
   /**
-   * The person's name with all its characters. It is used only while it equals the name in the profile once it is
-   * reduced to the characters that release 8aa7245 accepts.
+   * The person's full display name. The profile has the name reduced to the characters that release 8aa7245 accepts.
+   * The full name is shown only if reducing it gives the name in the profile.
    */
   | { readonly type: 'name'; readonly name: string; readonly at: number }
   /** A type that this release does not know. The statement is stored and forwarded, and has no effect. */
@@ -72,8 +72,8 @@ const MAX_GRANTS_EACH: number = 4 * MAX_ADMITTED;
 /** The most statements of unknown types that each device can have (our choice). The newest stay. */
 const MAX_UNKNOWN_EACH = 16;
 /**
- * The most ids of dropped statements that a roster remembers, so that anti-entropy does not request them again. The
- * limit is as high as the number of statements that may count.
+ * The ids of received statements that do not count are remembered, so that anti-entropy does not request them again.
+ * This is the most such ids: as many as the statements that may count.
  */
 const MAX_DROPPED = 4_096;
 /** The id of the creator's grant, which no `add` makes. */
@@ -133,7 +133,7 @@ export class V1Roster {
     return this.#statements.has(id);
   }
 
-  /** Whether the statement is stored, or was received and dropped. */
+  /** Whether the statement with this id is stored, or was received and discarded because it does not count. */
   knows(id: string): boolean {
     return this.has(id) || this.#dropped.has(id);
   }
@@ -147,7 +147,7 @@ export class V1Roster {
     keepNewest(this.#dropped, MAX_DROPPED);
   }
 
-  /** All grants that count, from the creator downwards. */
+  /** All grants that count. Each comes after the grant of its inviter, so the creator's is first. */
   get evaluatedGrants(): readonly V1Grant[] {
     return this.#grants;
   }

@@ -105,8 +105,9 @@ function devicesOf(first: EvaluatedGrant, index: StatementIndex): readonly Evalu
 }
 
 /**
- * The input for `resolveConflicts`, in order of priority: the removals by a person's direct and indirect inviters, and
- * then the statements of the person's devices, the most senior device first.
+ * Lists the statements that may conflict when one person is evaluated, in order of priority: the removals by that
+ * person's direct and indirect inviters, and then the statements of the person's devices, starting with the device that
+ * was admitted first.
  * @param counted the counting statements of the people evaluated so far, who include those inviters
  */
 function claimsOf(

@@ -12,8 +12,9 @@ import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
 import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';
 
 /**
- * The share of a device's removal quota that is reserved for removals that its user asks for (our choice). The device
- * automatically confirms the goodbyes of others with removals only while it has more than this left.
+ * When another device leaves, this one may automatically sign a removal of it, which makes its goodbye final. It does
+ * so only while its quota has more than this many removals left. The rest are reserved for removals that its user asks
+ * for (our choice).
  */
 const RESERVED_REMOVALS: number = MAX_PER_GRANT / 2;
 
@@ -121,8 +122,9 @@ export class V2Roster extends BaseRoster {
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
-    // If this device is leaving, its goodbye also lists as valid its older removals that a newer one has replaced. A
-    // member may get the goodbye without the newer removal, and the older one must then still count.
+    // Of several removals of one device by one author, only the newest counts. If this device is leaving, its goodbye
+    // lists its older removals as valid, too. A member may get the goodbye without the newest removal, and an older one
+    // must then still count.
     const replaced = this.statements.filter(({ statement }) => by === device && statement.type === 'remove');
     const keeps = [...this.state.counted.values(), ...replaced]
       .filter((one) => one.by === device && !unused.has(one.id))
@@ -150,7 +152,10 @@ export class V2Roster extends BaseRoster {
     };
   }
 
-  /** Drafts again the removals that a concurrent change has undone, where `by` has the authority. */
+  /**
+   * Drafts a new removal for each that has lost its effect, as when its author was removed concurrently, provided that
+   * the device `by` has the authority.
+   */
   repeated(by: PeerId): readonly Removal[] {
     const our = this.signingGrantOf(by);
     if (our === undefined) return [];
@@ -175,8 +180,8 @@ export class V2Roster extends BaseRoster {
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
-    // The list of statements that the new one replaces is truncated at a limit, so those of the current secrets go
-    // ahead of the ones that were replaced before.
+    // A key rotation lists the earlier `secret` statements that it replaces, and that list is cut off at a limit. So
+    // the statements of the current secrets come before those that an earlier rotation has replaced already.
     const replaces = [...new Set([...this.#v1.secrets, ...ids])].slice(0, MAX_REPLACED);
     const grant = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
     const out = this.access.outFor(grant);
@@ -189,9 +194,10 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * A grant under which the device can still sign a `secret` statement that counts. Only a few count for each grant,
-   * and a new one normally displaces the oldest. It cannot displace those that a removal of the device lists as still
-   * valid, even if that removal does not count.
+   * A grant under which the device can still sign a key rotation (a `secret` statement) that counts. Only the newest
+   * few rotations under each grant count, so a new one normally takes the place of the oldest. But rotations that a
+   * removal of the device lists as still valid keep their place in that quota, even if that removal does not count, and
+   * they can fill it.
    */
   #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
     const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {
@@ -209,8 +215,8 @@ export class V2Roster extends BaseRoster {
 
   /**
    * The departed devices that `by` should remove once more, with a removal of its own. They are out only by their own
-   * goodbye, or by a removal from a device of their person that was admitted after them, so they could still undo their
-   * own departure.
+   * goodbye, or by a removal from a device of their person that was admitted after them. So they could still get back
+   * in, by signing a statement that overrides that goodbye or removal.
    */
   toConfirm(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);

@@ -10,7 +10,7 @@ import type { GrantNode } from './grant-tree.ts';
 
 /** The statement types whose validity depends on roles. */
 const ACTS: ReadonlySet<string> = new Set(['add', 'remove', 'restrict', 'release']);
-/** Stands for the id of a statement that is not signed yet. */
+/** The placeholder id of the charter or succession that is being drafted. It has no real id until it is signed. */
 const DRAFT = 'draft';
 
 type Draft =

@@ -39,9 +39,9 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
     return found;
   };
   const adds = own.filter(({ statement }) => statement.type === 'add');
-  // Members refuse the unused keys of an invite link once somebody who joined by that link is removed. They can only
-  // tell that from the grants of the link's used keys, so those are exempt from garbage collection while the link has
-  // unused keys.
+  // Once somebody who joined by an invite link is removed, members refuse that link's unused link keys. They need the
+  // grants of its used keys to see who joined by it. So those grants are exempt from garbage collection while the link
+  // has unused keys.
   const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
@@ -55,9 +55,10 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const authors = gone.filter((add) => below(add).some(isWorthKeeping));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
-  // A restriction, which makes a person a reader, lists that person's `add` statements that stay valid. Garbage
-  // collection retains the removals that ended those grants. Otherwise the reader could later undo its garbage
-  // collection, which would revive the listed `add` statements but not their removals, and so readmit removed devices.
+  // A restriction, which makes a person a reader, lists that person's `add` statements that stay valid. The removals
+  // that ended those grants are never garbage-collected. Otherwise, if the reader later made its `forget` statement
+  // stop counting, the listed `add` statements would count again, but not the removals. That would readmit removed
+  // devices.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
   );

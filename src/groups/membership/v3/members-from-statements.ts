@@ -136,8 +136,8 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * Takes the admins and the invite policy from the owner's charters of this reign that no other charter replaces, or
-   * else from the succession.
+   * Sets the admins and the invite policy from the charters that the current owner has signed in this reign, ignoring
+   * any that another charter replaces. Without such a charter, they come from the succession that named the owner.
    */
   #adopt(succession: Succession | undefined): void {
     const { tree, authority } = this;

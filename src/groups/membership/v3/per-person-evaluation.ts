@@ -8,8 +8,8 @@ import type { GrantTree } from './grant-tree.ts';
 type Kind = SignedStatement['statement']['type'] | 'claim' | 'goodbye';
 
 /**
- * The most statements of each kind that count under one grant. A negative quota keeps the newest, a positive one the
- * oldest.
+ * The most statements of each kind that count under one grant. The absolute value is the limit. The sign says which
+ * statements count if a device has signed more: the oldest if it is positive, and the newest if it is negative.
  */
 export const QUOTAS: Readonly<Record<Kind, number>> = {
   add: 512,
@@ -86,9 +86,10 @@ function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);
   const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
   let root = undecided[0]!;
-  // The statements form a graph, with an edge from each to those that it affects. Start a search from each statement
-  // that no search has reached yet, and take the root of the last search. No earlier search reached that root, so any
-  // statement that affects it was reached from it, and is in one cycle with it.
+  // Find a cycle of conflicting statements that no statement outside it affects. The statements form a graph, with an
+  // edge from each to those that it invalidates or that depend on it. Start a search from each statement that no search
+  // has reached yet, and take the root of the last search. No earlier search reached that root, so any statement with a
+  // path to it was reached from it, and is in one cycle with it.
   for (root of unreached.values()) {
     const reached = [root];
     const reach = (id: string): void => {

@@ -43,8 +43,8 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   /**
    * The statements that a non-member may get. In v3 they include those that name the owner and the admins, without
    * which the peer cannot judge a grant or a removal. They also include this device's profile, which names the owner
-   * that this device recognises. A peer that recognises another owner then sees this one as a proposal, and would
-   * otherwise never learn why it gets no data.
+   * that this device recognises. If the peer recognises a different owner, it then shows its user this device's owner
+   * as a proposal. Without that, the peer would never learn why it gets no data.
    */
   override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
     const { termsProof, forgetProof, reign = CREATION } = this.roster;

@@ -24,13 +24,14 @@ import { kindOf, QUOTAS } from './per-person-evaluation.ts';
  */
 const MAX_OPEN = 256;
 /**
- * The share of a device's removal quota that is reserved for removals that its user asks for. The device automatically
- * confirms the goodbyes of others with removals only while it has more than this left.
+ * When another device leaves, this one may automatically sign a removal of it, which makes its goodbye final. It does
+ * so only while its quota has more than this many removals left. The rest are reserved for removals that its user asks
+ * for.
  */
 const RESERVED_REMOVALS: number = MAX_OPEN;
 /**
- * The bound on the Lamport timestamps (`count`) that a device adopts from its person's other devices. A new statement
- * needs a timestamp above the adopted ones. Without the bound, a stolen device could sign the highest possible
+ * A new statement gets a Lamport timestamp (`count`) above those of all devices of the same person, but timestamps of
+ * the other devices are ignored from this bound on. Without the bound, a stolen device could sign the highest possible
  * timestamp, and the person's other devices could no longer sign its removal.
  */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
@@ -43,8 +44,8 @@ const MAX_KEPT = 3_500;
 export class V3Roster extends BaseRoster<V3State> {
   readonly #our: PeerId;
   /**
-   * The id of the succession that this device follows, which may not have arrived. `undefined` until this device has a
-   * grant.
+   * The id of the succession whose owner this device recognises. That statement may not have arrived yet. `undefined`
+   * until this device has a grant.
    */
   reign: string | undefined;
 
@@ -65,8 +66,8 @@ export class V3Roster extends BaseRoster<V3State> {
    */
   merge(statements: readonly SignedStatement[], lasting: readonly SignedStatement[] = this.statements): boolean {
     const tree = new GrantTree(this.creator, [...lasting, ...statements]);
-    // The creator's reign is only the default, so a reign that the membership log records for this device takes
-    // precedence.
+    // Decide which owner this device recognises. The creator is only the default, so if this device's profile or grant
+    // names a succession, the owner from that succession takes precedence.
     const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
     const state = evaluateFrom(tree, wanted ?? CREATION, this.#our);
     const { reign } = state.authority.terms;
@@ -107,8 +108,9 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * The garbage collections (`forget` statements) that a current `secret` statement refers to and that have not
-   * arrived: their Lamport timestamps, by grant id.
+   * A key rotation (a `secret` statement) lists the garbage collections (`forget` statements) that its author knew of.
+   * These are the ones that a current rotation lists and that have not arrived here: their Lamport timestamps, by the
+   * id of the grant under which they were signed.
    */
   get #awaitedForgets(): ReadonlyMap<string, number> {
     const known = this.#forgets;
@@ -243,9 +245,9 @@ export class V3Roster extends BaseRoster<V3State> {
     const seen = withKeys.flatMap(({ statements }) =>
       statements.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
     );
-    // A removal that confirms a goodbye also lists as valid the statements that the goodbye lists and that have not
-    // arrived here. Those are grants that exist only in backups, and statements still on their way because the goodbye
-    // came ahead of them through a mailbox.
+    // If the removed device has already signed a goodbye, this removal also lists as valid the statements that the
+    // goodbye lists and that have not arrived here. Those are grants that exist only in backups, and statements that
+    // are still on their way because the goodbye came ahead of them through a keeper's mailbox.
     const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
     const others = grants.filter(({ add, device }) => device === from.device && add !== from.id);
@@ -268,8 +270,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Drafts the next removal by which this device confirms another device's goodbye. Until then, the device that left
-   * could replace or undo its goodbye.
+   * Drafts a removal of the next device that is out only by its own goodbye. That makes the departure final: until
+   * somebody else has removed it, the device could sign further statements that replace or cancel its goodbye.
    */
   nextConfirmation(by: PeerId): Removal | undefined {
     const { tree, grants, authority } = this.state;
@@ -292,7 +294,10 @@ export class V3Roster extends BaseRoster<V3State> {
     return undefined;
   }
 
-  /** Drafts again the next removal that a concurrent change has undone, and for which `by` has the authority. */
+  /**
+   * Finds the next removal that has lost its effect, as when its author was removed concurrently, and for which the
+   * device `by` has the authority. Drafts a new removal in its place.
+   */
   nextRepetition(by: PeerId): Removal | undefined {
     const { tree } = this.state;
     for (const [{ add, device }, { statement }] of this.access.undone) {
@@ -309,8 +314,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Drafts a `forget` statement, which garbage-collects this device's obsolete statements, if one is due. Drafts none
-   * if it would change the group key, or while that key needs a rotation.
+   * Drafts a `forget` statement, which garbage-collects this device's obsolete statements, once there are enough of
+   * them. Drafts none if it would change the group key, or while that key needs a rotation.
    */
   forget(by: PeerId): Forget | undefined {
     const [grant] = this.grantsOf(by);
@@ -331,18 +336,21 @@ export class V3Roster extends BaseRoster<V3State> {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const signingGrant = this.signingGrantOf(by);
     const out = this.access.outFor(signingGrant);
-    // A `secret` statement lists the garbage collections (`forget` statements) that its author has heard of. A member
-    // who lacks a listed one withholds the group key from every grant that it may have dropped. The new statement also
-    // lists those that this device has heard of and not received, except any that could have dropped this device's own
-    // grant. So if an attacker lists a nonexistent garbage collection to lock this device out, the device regains
-    // access by rotating the key.
+    // A key rotation (a `secret` statement) lists the garbage collections (`forget` statements) that its author has
+    // heard of. A member who lacks a listed `forget` withholds the group key from every device whose grant it may have
+    // dropped. This rotation also lists those that this device has only seen listed, and not received, except any that
+    // could have dropped this device's own grant. So if an attacker lists a nonexistent `forget` to lock this device
+    // out, the device regains access by rotating the key.
     const above = new Set(lineOf(signingGrant).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
     return { type: 'secret', ...this.origin(by), hash, replaces, out, ...(forgot.size > 0 && { forgot }) };
   }
 
-  /** The statements that prove who the owner and the admins are, each preceded by its dependencies. */
+  /**
+   * The statements that prove who the owner and the admins are, each preceded by the statements that a peer needs in
+   * order to accept it, such as its author's grant.
+   */
   get termsProof(): readonly SignedStatement[] {
     const { pinned, authority } = this.state;
     const successions = this.counted('succession').filter(({ id }) => pinned.has(id));
