@@ -20,8 +20,9 @@ export const APP_ENTRY = '~';
  */
 const MAX_HOLES = 1_024;
 /**
- * A placeholder sequence number that stands for all missing app entries beyond the {@link MAX_HOLES} that are tracked.
- * No entry has it, so the app log counts as incomplete until the next start works out anew which are missing.
+ * At most {@link MAX_HOLES} missing app entries are tracked for an author. If more are missing, this sequence number is
+ * recorded as missing in their place. No entry has it, so it never arrives, and the app entries count as incomplete
+ * until the node's next start works out anew which are missing.
  */
 const UNLISTED = 0;
 /** The storage overhead of an entry, in bytes. */

@@ -41,8 +41,8 @@ export class ChangeIndex {
 }
 
 /**
- * Whether a change overrides all edits of its message. A take-back does, and so does an erased edit, which carries the
- * take-back in place of its content.
+ * Whether a change overrides all edits of its message. A take-back does. So does an edit whose content was erased
+ * because the message was taken back: such an edit carries the take-back in place of its content.
  */
 export function isFinal({ changes, takeBack }: Entry): boolean {
   return changes?.isTakenBack === true || takeBack !== undefined;
