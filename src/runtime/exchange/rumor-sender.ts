@@ -69,21 +69,23 @@ const RECENT_SECONDS = 600;
 const MAX_RECENT = 256;
 const MAX_RECENT_BYTES: number = 256 * 1024;
 
-// All topics share one reader and one writer, which is safe because each frame is processed synchronously.
+// All topics share one frame decoder and one frame encoder, which is safe because each frame is processed
+// synchronously.
 const reader = new RumorFrameReader();
 const writer = new RumorFrameWriter();
 
 export class RumorSender {
   /**
    * The number of the newest rumor on disk at the end of the last turn. A rumor up to this number that a subscriber has
-   * not been sent counts as missed, and is offered rather than pushed.
+   * not been sent is no longer new, and the subscriber may have got it from another peer meanwhile. So the subscriber
+   * is sent an Offer first, unless the rumor is tiny.
    */
   served = 0;
   /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
   /**
    * The highest log number that a rumor which has left this node can have. It is the number of the newest rumor that
-   * was on disk at the end of the last turn in which any subscriber was served.
+   * was on disk at the end of the last turn in which this node had a subscriber to send to.
    */
   #known = 0;
   /**
@@ -104,7 +106,10 @@ export class RumorSender {
     this.#port = port;
   }
 
-  /** Ends recovery: rumors from the journal do not count as new, so they are offered rather than pushed. */
+  /**
+   * Call this once the topic's log has been reloaded from the journal. The reloaded rumors are not new, so subscribers
+   * are sent an Offer for each, not the whole rumor, unless the rumor is tiny.
+   */
   restored(): void {
     this.served = this.#known = this.#knownNow = this.#rumors.last;
   }
@@ -295,7 +300,7 @@ export class RumorSender {
   }
 
   #noteSent(to: Peer, number: number, slot: number, reach: number): void {
-    // A rumor that is first offered and then sent is traced only once.
+    // A rumor that is first offered and then sent is reported to the `trace` callback only once.
     if (this.trace !== undefined && this.#rumors.toldOf(slot, to.column) !== reach)
       this.trace('went', this.#rumors.idOf(slot), to, reach - 1, false);
     to.addInFlight(number, reach);

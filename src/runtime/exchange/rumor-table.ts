@@ -18,7 +18,10 @@ const WORDS = HALF_ID_BYTES / 4;
 /** The initial room of the table: for this many rumors, and for `FIRST_WIDTH` peers. Both double as needed. */
 const FIRST_CAPACITY = 64;
 const FIRST_WIDTH = 8;
-/** The mask of a byte's low four bits, and the highest hop count that fits in them. The table packs two in a byte. */
+/**
+ * The mask of a byte's low four bits, and the highest hop count that fits in them. The table packs two hop counts into
+ * a byte.
+ */
 const NIBBLE = 15;
 
 /** Two secret odd multipliers of the id hash. They prevent hash flooding with crafted ids. */
@@ -36,7 +39,10 @@ export const Hold = {
   stays: 2,
 } as const;
 
-/** The fields of a {@link RumorTable} that a checkpoint saves. They are documented in that class. */
+/**
+ * The fields of a {@link RumorTable} that a checkpoint saves in the journal, so that a restart need not replay the
+ * rumors before that checkpoint.
+ */
 export interface TableImage {
   readonly last: number;
   readonly lastRefused: number;
@@ -69,11 +75,15 @@ export class RumorTable<Rumor> {
   numbers: Float64Array = new Float64Array(0);
   /** The hops that each rumor has left at this node. */
   reach: Uint8Array = new Uint8Array(0);
-  /** Whether each rumor may be sent, is delayed, or is never sent: a value of {@link Hold}. */
+  /**
+   * For each rumor: whether it may be sent now, is delayed by proxy passing, or is never sent because the app refused
+   * it. The values are those of {@link Hold}.
+   */
   hold: Uint8Array = new Uint8Array(0);
   /**
    * The peer that first sent each rumor, as that peer's index in this table (`Peer.column`) plus 1. 0 is this node. The
-   * special values `FRIEND` and `STRANGER` stand for an anonymised sender.
+   * special values `FRIEND` and `STRANGER` stand for a sender whose identity is no longer recorded: `FRIEND` for this
+   * node or a pal, and `STRANGER` for any other peer.
    */
   source: Uint16Array = new Uint16Array(0);
   /** The arrival time of each rumor, in seconds since 1970. */
@@ -168,7 +178,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Ends recovery, and rebuilds the list of old rumors that were due for eviction but were retained for a pal.
+   * Call this once the table has been reloaded from the journal. It rebuilds the list of old rumors that were due for
+   * eviction but were retained for a pal.
    * @param last all rumor numbers up to this one were used
    */
   restored(last: number): void {
@@ -216,8 +227,9 @@ export class RumorTable<Rumor> {
    */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // Add the older rumor to the ascending list of rumors that are spared from eviction. A rumor can be spared again on
-    // each lap of the ring buffer, so if its number is not above the list's last one, it is listed already.
+    // The older rumor in this slot stays because a pal is missing it, so add it to the ascending list of such rumors.
+    // That can happen again on each lap of the ring buffer. If its number is not above the list's last one, it is
+    // listed already.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
@@ -298,7 +310,7 @@ export class RumorTable<Rumor> {
 
   /**
    * Notes that a Rumor or an Offer was sent to the peer.
-   * @param told the hop count with which it was sent, plus 1
+   * @param told the hops that the rumor will have left at the peer, plus 1, since 0 means that the peer lacks the rumor
    */
   markInFlight(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;

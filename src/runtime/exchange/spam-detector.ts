@@ -67,7 +67,10 @@ export class SpamDetector {
     this.#peers = peers;
   }
 
-  /** Whether most of the peer's recent traffic is spam. Call it after each frame. */
+  /**
+   * Whether most of the peer's recent traffic is spam: rumors that the app refuses, or repetitions of rumors that the
+   * peer has sent before. Call it after each frame.
+   */
   isUseless(peer: Peer): boolean {
     const { received } = peer;
     let sample = this.#samples.get(peer);

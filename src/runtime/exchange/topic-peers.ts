@@ -7,11 +7,14 @@ import { Hold } from './rumor-table.ts';
 import type { RumorTable } from './rumor-table.ts';
 
 /**
- * A value of `RumorTable.source` that hides the sender: the rumor came from this node or a pal, but which of them is
- * forgotten or must not be recorded.
+ * A placeholder for a rumor's sender in the rumor table (`RumorTable.source`). It says only that the rumor came from
+ * this node or a pal. With proxy passing the exact sender is not retained, since it could reveal the author.
  */
 export const FRIEND = 0xfffe;
-/** A value of `RumorTable.source` that hides the sender: a peer that is not a pal, or is no longer known. */
+/**
+ * A placeholder for a rumor's sender in the rumor table (`RumorTable.source`). It stands for any peer that is not a
+ * pal, and for a peer that this node has forgotten.
+ */
 export const STRANGER = 0xffff;
 
 /** A rumor is retained for offline pals for seven days. */
@@ -78,9 +81,10 @@ export class TopicPeers {
   }
 
   /**
-   * Ends recovery. Rumors name their senders by peer index, and only peers with a saved cursor got their index back.
-   * The other indexes will go to new peers, so the rumors that name them have their sender anonymised.
-   * @param columns recovered rumors name only peer indexes below this number
+   * Call this once the topic's log has been reloaded from the journal. Rumors name their senders by peer index, and
+   * only peers with a saved cursor got their index back. The other indexes will go to new peers, so the sender of the
+   * rumors that name them is set to "unknown peer".
+   * @param columns the reloaded rumors name only peer indexes below this number
    */
   restored(columns: number): void {
     for (let column = 0; column < columns; column += 1)

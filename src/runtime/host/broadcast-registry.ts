@@ -28,7 +28,10 @@ export interface OverlayMembership {
   memberAt?(topic: string, peer: PeerId): void;
   /** Drops this neighbour, so that another peer can take its place in the overlay's active view. */
   dismiss(name: string, peer: PeerId): void;
-  /** Drops one neighbour from the overlay's active view: the first of `peers` for which a replacement is available. */
+  /**
+   * Replaces one of `peers`, which are neighbours that forward no rumors, oldest first. Does nothing unless the
+   * overlay's active view is full.
+   */
   replaceOne(name: string, peers: readonly PeerId[]): void;
 }
 

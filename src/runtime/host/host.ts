@@ -36,7 +36,10 @@ export class Host {
   readonly #maxWireBytes: number;
   readonly #running = new Map<string, HostedAgent>();
   readonly #byTopic = new Map<string, HostedAgent>();
-  /** A token for each agent or broadcast whose state is being loaded. Removing the token cancels the start. */
+  /**
+   * The agents and broadcasts that are starting, and whose state is still being read from disk, by name. Each value is
+   * a unique object that identifies one attempt to start. Deleting the entry cancels that attempt.
+   */
   readonly #starting = new Map<string, object>();
   readonly #turns: TurnScheduler;
   #isDroppingRumors = false;
@@ -152,7 +155,10 @@ export class Host {
     return this.#broadcasts.open(name, begin, () => this.#starting.get(name) === start && this.#starting.delete(name));
   }
 
-  /** Truncates the journal before `position`, once every agent has copied forward the rumors that are still needed. */
+  /**
+   * Truncates the journal before `position`, once every agent has copied to the journal's end those of its rumors that
+   * it or an offline pal has yet to receive.
+   */
   #makeRoomForRumors(position: number): void {
     if (this.#isDroppingRumors) return;
     const isSaved = [...this.#running.values()].map(({ rumors }) => rumors?.saveBefore(position) ?? true);
@@ -325,8 +331,8 @@ export class Host {
   after(name: string, done: () => void): void {
     const running = this.#running.get(name);
     if (running === undefined) done();
-    // An idle agent needs no barrier event, unless it gossips: then rumors may be waiting for it outside its event
-    // queue.
+    // To wait for an agent's queued events, a marker (`barrier`) is queued behind them. An idle agent needs none,
+    // unless it gossips: then rumors may be waiting for it outside its event queue.
     else if (running.rumors === undefined && running.runner.isIdle) this.#turns.atEnd(done);
     else running.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: done });
   }

@@ -127,7 +127,8 @@ export class HostedAgent implements TurnTaker {
 
   /**
    * Fires the timers that were overdue when the agent started, once the rumors from before the restart are handled.
-   * They fire one by one, so that the crash-loop guard can tell which timer crashes the process.
+   * They fire one by one, so that a timer whose handler crashes the process at every start can be identified and
+   * skipped.
    */
   async replayTimers(wires: readonly string[]): Promise<void> {
     const { name, runner, rumors } = this;
@@ -162,7 +163,7 @@ export class HostedAgent implements TurnTaker {
     this.subscriptions.kickAll(reason);
   }
 
-  /** Saves the agent's state again after the store has lost its contents. */
+  /** Saves the agent's state again after the database was wiped, as when a user clears a browser's site data. */
   emptied(): void {
     this.runner.saveAll();
     this.rumors?.emptied();

@@ -15,8 +15,8 @@ export interface BowlsPort extends AgentStatePort {
   seen(id: RumorId): Seen | undefined;
   tellers(id: RumorId): readonly PeerId[];
   /**
-   * Whether anything subscribes to the app's streams of single rumors: `published$`, `received$` or `relayed$`.
-   * Handlers see this as `Bowl.isFollowed`.
+   * Whether anything subscribes to the Observables that tell the app of each rumor that it publishes, receives or
+   * forwards: `published$`, `received$` or `relayed$`. Handlers see this as `Bowl.isFollowed`.
    */
   isFollowed(): boolean;
 }

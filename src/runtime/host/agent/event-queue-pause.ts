@@ -4,10 +4,15 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 
-/** Callbacks for a pause that does not end normally. `late` is called on timeout. */
+/**
+ * Callbacks for a pause of an agent's event queue, such as the wait for a handler's promise, that does not end
+ * normally. `late` is called if the pause times out.
+ */
 export interface PauseEnd {
   late(): void;
-  /** Called if the agent stops or restarts while its event queue is paused. */
+  /**
+   * Called if the agent stops or restarts while its event queue is paused, for example to wait for a handler's promise.
+   */
   abandoned(why: Error): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The FIFO queue of one agent's events. `limits.maxQueuedEvents` and `limits.maxQueuedBytes` bound the events that may
- * be refused.
+ * The FIFO queue of one agent's events. `limits.maxQueuedEvents` and `limits.maxQueuedBytes` bound its size: a full
+ * queue refuses further events, except those that are bounded elsewhere, such as replies to the agent's own requests.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
@@ -23,7 +23,7 @@ export class EventQueue {
     return this.#events.length;
   }
 
-  /** Whether there is room for this event. Refusals are counted for {@link takeRefused}. */
+  /** Whether the queue has room for this event. If not, the event is added to the count of refused events. */
   admits(event: AgentInput): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#limits;
     if ((this.#events.length < maxQueuedEvents && this.#bytes < maxQueuedBytes) || !isRefusable(event, this.#our))
@@ -49,7 +49,7 @@ export class EventQueue {
     return event;
   }
 
-  /** Returns the number of events refused since the last call. */
+  /** Returns the number of events that were refused since the last call because the queue was full. */
   takeRefused(): number {
     const refused = this.#refused;
     this.#refused = 0;

@@ -8,7 +8,10 @@ import type { Transaction } from '../state/transaction.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import type { Watch } from '../subscriptions/outgoing-subscriptions.ts';
 
-/** Called once, when the event is committed, refused or failed. */
+/**
+ * Called once with an event's outcome: without arguments when the event is committed, and otherwise with the reason why
+ * it was refused or failed.
+ */
 export type EventCallback = (refused?: string, error?: Error) => void;
 
 export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback } & (
@@ -25,10 +28,10 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly watch?: Watch;
     }
   /**
-   * A received rumor. `from` is the sender, if it is known, and `isDiscreet` keeps it off the disk. `run` identifies
-   * the agent's incarnation when the rumor was queued, and changes at each restart. `done` is called once the agent has
-   * handled the rumor, before the commit; `isStuck` means that the rumor is a method call on a logged object, whose
-   * call log is full.
+   * A received rumor. `from` is the sender, if it is known, and `isDiscreet` means that the sender must not be written
+   * to disk. `run` identifies the agent's incarnation when the rumor was queued, and changes at each restart. `done` is
+   * called once the agent has handled the rumor, before the commit; `isStuck` means that the rumor is a method call on
+   * a logged object, whose call log is full.
    */
   | {
       readonly handler: 'onRumor';
@@ -50,7 +53,8 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
     }
   /**
    * A barrier in the event queue, which calls no handler. Its `answer` callback signals that all earlier events are
-   * done. With `holds`, the barrier also suspends the agent, until the call of `AgentRunner.hold` that queued it ends.
+   * done. With `holds`, the barrier also suspends the agent, until the code that queued it (`AgentRunner.hold`) has
+   * finished reading the agent's state.
    */
   | { readonly handler: 'barrier'; readonly holds?: true }
 );

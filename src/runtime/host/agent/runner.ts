@@ -41,7 +41,10 @@ export interface RunnerPort extends BowlsPort {
    * @throws HearsayError when too many rumors wait for the disk
    */
   publish(rumors: readonly PublishEffect[]): void;
-  /** Withdraws published rumors, because the commit of their event failed. */
+  /**
+   * Removes published rumors from the topic's log before they are sent, because the event that published them could not
+   * be committed.
+   */
   withdraw(rumors: readonly PublishEffect[]): void;
   /**
    * Sends an effect of a committed event.
@@ -82,7 +85,10 @@ export class AgentRunner {
    */
   #run: object = {};
   #stopped = false;
-  /** The barrier event with which {@link hold} has suspended the agent. While it is set, no event is handled. */
+  /**
+   * Set while {@link hold} suspends the agent so that its state can be read. No event is handled meanwhile. The value
+   * is the marker that `hold` put into the event queue to wait for all earlier events.
+   */
   #held: AgentInput | undefined;
   /** The remainder of this turn's time slice. */
   #budgetMs = 0;
@@ -133,7 +139,10 @@ export class AgentRunner {
     return this.#queue.length === 0 && !this.#pause.isActive && !this.#state.isWriting;
   }
 
-  /** Queues an event. If the queue is full, the answer is `overloaded`. */
+  /**
+   * Queues an event. If the queue is full, the event is dropped, and its `answer` callback gets the reason
+   * `overloaded`.
+   */
   enqueue(event: AgentInput): void {
     if (this.#stopped) return event.answer?.('failed', notRunning(this.name));
     if (this.#queue.admits(event)) this.#push(event);
@@ -199,7 +208,10 @@ export class AgentRunner {
     return this.agent.onPeek?.(path, this.#bowl(this.#port.our, 'onPeek'));
   }
 
-  /** Writes the agent's whole state again after the store has lost its contents. Retries until the write succeeds. */
+  /**
+   * Writes the agent's whole state again after the database was wiped, as when a user clears a browser's site data.
+   * Retries until the write succeeds.
+   */
   saveAll(): void {
     if (this.#stopped) return;
     this.#state.saveAll((error) => {
@@ -245,7 +257,8 @@ export class AgentRunner {
 
   /**
    * Handles one event.
-   * @returns `false` if there is none, the agent is blocked, or its time slice is used up
+   * @returns `false` if there is none, if the agent's time slice is used up, or if the agent cannot run now: it is
+   *   stopped or paused, or too many of its events wait for the disk
    */
   #next(): boolean {
     if (this.#stopped || this.#pause.isActive || this.#state.isFull || this.#held !== undefined) return false;
@@ -266,8 +279,10 @@ export class AgentRunner {
   }
 
   /**
-   * Whether a queued event still applies. It is stale if the agent has left its watch or replaced its timer, if its
-   * subscriber is gone or was never accepted, or if the agent has restarted since a rumor was queued.
+   * Whether a queued event still applies. A fact, ack or kick is stale if the agent has left that subscription, and a
+   * timer's event if the agent has replaced the timer. An `onWatch` is stale if the subscriber is gone, and an
+   * `onLeave` if this run of the agent never accepted the subscriber. A rumor is stale if the agent has restarted since
+   * the rumor was queued.
    */
   #isCurrent(event: AgentInput): boolean {
     switch (event.handler) {
@@ -376,8 +391,8 @@ export class AgentRunner {
   #finishFailed(event: AgentInput, error: unknown): void {
     const failure = agentFailed(this.name, handlerOf(event), error);
     const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
-    // A replicated object needs every method call. If its call log is full, the rumor that carries the call must not
-    // count as handled, so that it is delivered again after a restart.
+    // A logged object needs every method call. If its log of calls has reached its size limit, the rumor that carries
+    // the call must not count as handled, so that it is delivered again after a restart.
     if (event.handler === 'onRumor' && this.agent.wrapped !== undefined && isFull) event.done(true);
     else this.#finish(event, NOTHING, failure);
     if (event.handler === 'onInit' || event.handler === 'onLoad') return;
@@ -396,7 +411,8 @@ export class AgentRunner {
 
   /**
    * Handles a `refuse` effect that a handler's Observable emits. The poke or watch was already accepted when the
-   * handler returned. So a watch is ended now, and for a poke the refusal is only reported as ignored.
+   * handler returned. So a watch is ended now, but a poke cannot be undone, and the app only gets an `effect-ignored`
+   * event.
    */
   #refuseLate({ of, src, subscriber }: Extract<AgentInput, { handler: 'emission' }>, refused: string): void {
     if (subscriber !== undefined) return subscriber.refuseLate(refused);
@@ -450,7 +466,8 @@ export class AgentRunner {
     this.#state.reload(state);
     this.#port.reloaded(state);
     const answer: EventCallback = (refused, error) => {
-      // Give up if the agent failed to load, unless the disk failed again: then a newer restart is already under way.
+      // Stop the agent for good if it failed to restart from its saved state, unless the disk failed again: then a
+      // newer restart is already under way.
       if (refused !== undefined && run === this.#run) this.#giveUp(error ?? refused);
     };
     this.#start(state, answer, false);

@@ -44,8 +44,9 @@ const MAX_BYTES: number = 8 * 1024 * 1024;
 /** The delay before a failed write is retried (our choice). */
 const RETRY_MS = 1_000;
 /**
- * When the journal is truncated, one agent may copy rumors that are still needed to the journal's end, up to this share
- * of `limits.maxPayloadWindowBytes` (our choice).
+ * When the journal is truncated, one agent may copy the rumors that it or an offline pal has yet to receive to the
+ * journal's end. The copies may take up this share of the bytes that the journal retains,
+ * `limits.maxPayloadWindowBytes` (our choice).
  */
 const RETAINED_SHARE = 1 / 16;
 /**
@@ -88,7 +89,10 @@ export class AgentRumors {
   #barriers: { readonly number: number; readonly done: () => void }[] = [];
   readonly #flushes = new Set<ShutdownAckBarrier>();
   readonly #disconnected = new DisconnectedSubscribers();
-  /** For each subscriber, the rumor number after which its subscription begins. Set by {@link admit}. */
+  /**
+   * For each subscriber, the position in the topic's log (a rumor number) after which its subscription begins. It is
+   * fixed just before the agent's `onWatch` runs.
+   */
   readonly #greetedTo = new WeakMap<Subscriber, number>();
   #savedHanded = 0;
   #isWriting = false;
@@ -111,8 +115,8 @@ export class AgentRumors {
         maxBytes: MAX_BYTES,
         offerFromBytes: port.offerFromBytes,
         maxAnswerBytes: port.limits.maxQueuedBytes,
-        // A replicated object that missed a call would diverge from its other replicas. So if it falls behind, slow the
-        // senders down instead of dropping rumors.
+        // An object under `withGossip` that missed a method call would diverge from its copies on other nodes. So if it
+        // falls behind, slow the senders down instead of dropping rumors.
         ...(port.runner.agent.wrapped !== undefined && { maxUnhanded: MAX_UNHANDED }),
       },
       randomHashKey(),
@@ -186,9 +190,9 @@ export class AgentRumors {
   }
 
   /**
-   * Calls back once the agent has handled every rumor that is in the topic's log now, and has those rumors acknowledged
-   * without the usual delay. It also calls back if the agent cannot handle them: it has not started, or it is a logged
-   * object whose log of calls is full.
+   * Calls back once the agent has handled every rumor that is in the topic's log now. This node also sends its Acks for
+   * those rumors without the usual delay. `done` is called too if the agent cannot handle the rumors: it has not
+   * started, or it is a logged object whose log of calls has reached its size limit.
    */
   barrier(done: () => void): void {
     if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();
@@ -277,7 +281,9 @@ export class AgentRumors {
     return this.#exchange.routeOf(halfOf(id));
   }
 
-  /** The peers that will receive a rumor which is still held for proxy passing. */
+  /**
+   * Predicts the recipients of a rumor that is not in the topic's log yet, because proxy passing still holds it back.
+   */
   waitingFor(): readonly PeerExplanation[] {
     return waitingFor(this.#exchange.peers);
   }
@@ -315,7 +321,8 @@ export class AgentRumors {
   /**
    * Fixes the position in the topic's log at which a new subscription begins. Called just before the agent's `onWatch`
    * runs, since more rumors may arrive until that event is on disk. A pal's subscription also includes the rumors that
-   * the agent has not handled yet. Any other peer's does not, because they may be private.
+   * the agent has not handled yet. Any other peer's begins after the newest rumor, because the earlier ones may not be
+   * meant for that peer.
    */
   admit(subscriber: Subscriber): void {
     const exchange = this.#exchange;
@@ -395,9 +402,9 @@ export class AgentRumors {
     if (rumors.length === 0 && !isHandedOn) return;
     const { name } = this.#port.runner;
     if (rumors.length > 0) {
-      // Before the journal is truncated, rumors that are still needed are copied to its end. If none is left to copy,
-      // the last copies are in the entries about to be written. The exception is the retry of a failed write, which
-      // only repeats the entries of that write.
+      // Before the journal is truncated, the rumors that the agent or a pal still needs are copied to its end. If none
+      // is left to copy, this write has the last copies, and truncation must wait for it. That does not hold for the
+      // retry of a failed write, which contains only the entries of the failed one.
       if (this.#copyForward?.state === 'copying' && this.#copyForward.numbers.length === 0 && !this.#hasFailed)
         this.#copyForward.state = 'writing';
       this.#isWriting = true;
@@ -434,7 +441,8 @@ export class AgentRumors {
         this.#port.scheduleTurn();
       }
       // Send the rumors now, not in the next turn. An event that published one of them is in the same journal record,
-      // and completes right after this callback. By then the app must be able to look up the rumor's recipients.
+      // so the app is told right after this callback that the event was committed. By then the app must be able to look
+      // up the rumor's recipients.
       this.serve();
     } else {
       this.#exchange.failed();

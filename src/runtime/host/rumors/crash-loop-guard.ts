@@ -35,16 +35,18 @@ export class CrashLoopGuard {
   }
 
   /**
-   * Delivers one item, a rumor or a timer, after incrementing its crash counter on disk.
+   * Delivers one item, a rumor or a timer, that is left over from before a restart. First it increments a counter on
+   * disk of how often the process has died while delivering this item.
    * @param key identifies the item, also across restarts
    * @param handOver delivers the item, and calls back when its event is over
-   * @param setAside called instead of `handOver` if the item has crashed too many processes
+   * @param setAside called instead of `handOver` if the item has crashed the process too often, and is therefore
+   *   skipped
    */
   async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
-    // If no crash count is saved for this rumor or timer, assume one crash, since it is left over from a process that
-    // ended during or before its delivery.
+    // The disk records how often the process has died while delivering a rumor or timer. Without such a count, assume
+    // one crash, since the previous process ended during or before this delivery.
     const crashes = note?.key === key ? note.crashes : 1;
     if (crashes >= MAX_CRASHES) return setAside(crashes);
     this.#current = { key, crashes };
@@ -54,13 +56,19 @@ export class CrashLoopGuard {
     this.#current = undefined;
   }
 
-  /** Notes a clean stop, which must not count as a crash for the rumor or timer that is being delivered. */
+  /**
+   * Call this on a clean shutdown. The rumor or timer that is being delivered was counted on disk in advance as having
+   * crashed the process, so this method takes that count back.
+   */
   stop(): void {
     this.#isStopped = true;
     if (this.#current !== undefined) this.#write(this.#current);
   }
 
-  /** Clears the crash counter on disk, once no rumor or timer from before the restart is left to deliver. */
+  /**
+   * Deletes from disk the count of how often the process has died while delivering a rumor or timer. Call it once no
+   * rumor or timer from before the restart is left to deliver.
+   */
   end(): void {
     if (this.#note !== undefined && !this.#isStopped) this.#store.writeMeta(this.#noteKey, new Uint8Array(0));
   }

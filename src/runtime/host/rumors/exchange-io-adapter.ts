@@ -33,7 +33,10 @@ export interface AgentRumorsPort {
   useless(peer: PeerId): void;
   /** Reports neighbours that forward almost nothing, longest-known first, so that the overlay can replace one. */
   silent(peers: readonly PeerId[]): void;
-  /** Whether anybody reads the recipients of published rumors. Listing them costs a pass over all peers. */
+  /**
+   * Whether the app subscribes to reports of its rumors, such as `published$`. If not, the recipients of a published
+   * rumor need not be listed, which would cost a pass over all peers.
+   */
   isFollowed(): boolean;
   report(report: Report): void;
 }
@@ -43,7 +46,10 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   /** The peers' subscriptions to this node. `watches` has this node's subscriptions to peers. */
   readonly subscribers: Map<Peer, Subscriber> = new Map();
   readonly watches: Map<Peer, RemoteWatch> = new Map();
-  /** Rumors up to this number arrived before this process began, and are delivered through the crash-loop guard. */
+  /**
+   * Rumors up to this number arrived before this process began. One of them may have crashed the previous process, so
+   * they are delivered through crash-loop-guard.ts, which skips a rumor that does so repeatedly.
+   */
   replayUntil = 0;
   /**
    * True if the last delivered rumor was a method call on a logged object whose log of calls is full. That rumor and
@@ -120,9 +126,9 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
 
   #stuck(): void {
     this.isStuck = true;
-    // Clear the count of crashes that the crash-loop guard saves before it delivers a rumor. This rumor stays
-    // undelivered because it is a call on a logged object whose log of calls is full, not because it crashed the
-    // process.
+    // A rumor from before a restart is counted on disk, in advance, as having crashed the process. Clear that count:
+    // this rumor stays undelivered only because it is a call on a logged object whose log of calls has reached its size
+    // limit.
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
@@ -173,7 +179,10 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
     this.#lagged += 1;
   }
 
-  /** Reports how many rumors the agent has missed since the last report. */
+  /**
+   * Reports how many rumors were evicted from the topic's log since the last report before the agent, being too slow,
+   * had received them.
+   */
   reportLag(): void {
     if (this.#lagged > 0)
       this.#port.report({

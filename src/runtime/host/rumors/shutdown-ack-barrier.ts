@@ -7,7 +7,10 @@ export class ShutdownAckBarrier {
   readonly #exchange: Exchange<RelayTerms>;
   readonly #last: number;
   readonly #nudge: (peer: PeerId) => void;
-  /** How many records each subscriber had been sent when it was last asked to acknowledge at once. */
+  /**
+   * How many Rumors and Offers each subscriber had been sent when this node last asked it for an immediate Ack. It is
+   * asked again only once it has been sent more.
+   */
   readonly #nudged = new Map<Peer, number>();
   readonly done: () => void;
 

@@ -147,7 +147,7 @@ export class AgentState {
     return this.#timers.wake(wire);
   }
 
-  /** Writes all values and timers again, after the store has lost its contents. */
+  /** Writes all values and timers again, after the database was wiped, as when a user clears a browser's site data. */
   saveAll(done: CommitCallback): void {
     const { changes: saves } = this.#saved;
     this.#port.store.append({ agent: this.#name, saves, timers: this.#timers.changes }, done);

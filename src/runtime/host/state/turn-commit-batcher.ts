@@ -1,6 +1,6 @@
 /**
  * Group commit for one agent: batches the events of a turn into one write, and holds back their messages until it is on
- * disk. Events complete in order.
+ * disk. The outcomes of the events are reported in the order in which they were handled.
  */
 import type { CountReport } from '../../../base/agent.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
@@ -10,11 +10,15 @@ import type { AgentInput, EndedEvent } from '../agent/event.ts';
 /** The events of one turn, and what they change. */
 interface Batch {
   /**
-   * The events to complete once the batch is on disk: those with a callback or outgoing effects. The batch's first
-   * event from each run of the agent is always included, so that a failed write is noticed and restarts the agent.
+   * The events that have a callback to call or messages to send once this batch, the changes of one turn, is on disk.
+   * The batch's first event from each run of the agent is always included, so that a failed write is noticed and
+   * restarts the agent.
    */
   readonly events: EndedEvent[];
-  /** The number of all events in the batch. `events` lists only those that need work after the commit. */
+  /**
+   * The number of all events in the batch. `events` lists only those that have something to do after the commit, such
+   * as a callback to call or messages to send.
+   */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
   readonly saves: ValueChange[];
@@ -42,9 +46,9 @@ export class TurnCommitBatcher {
 
   /**
    * @param keepsRumors whether rumor ids are added to the seen-set on disk
-   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. An event
-   *   without a callback or outgoing effects is skipped, unless it is the first in its batch or the first since the
-   *   agent restarted
+   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. It is not
+   *   called for an event that has no callback and sends nothing, except for the first event of each write and the
+   *   first since the agent restarted, so that every failed write is noticed
    */
   constructor(
     agent: string,

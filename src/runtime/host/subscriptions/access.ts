@@ -50,8 +50,9 @@ export function isOpenPath({ paths }: Access, path: string): boolean {
 }
 
 /**
- * The refusal reason that is sent to a peer. For a peer that is not a pal, the runtime's own reasons become
- * `forbidden`, so that it cannot tell whether the agent runs. Reasons that the agent itself gave pass unchanged.
+ * The refusal reason that is sent to a peer. For a peer that is not a pal, reasons that come from the runtime, such as
+ * `overloaded`, become `forbidden`, so that the peer cannot tell whether the agent runs. Reasons that the agent itself
+ * gave pass unchanged.
  */
 export function refusalFor(isPal: boolean, agent: string, refused: string | undefined): string | undefined {
   if (refused === undefined || isPal || ALWAYS_RUNNING.includes(agent)) return refused;

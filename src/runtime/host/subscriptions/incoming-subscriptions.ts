@@ -49,8 +49,8 @@ export class Subscriber {
   onDrained: () => void = () => undefined;
 
   /**
-   * @param backlog the byte budget for facts that wait while the link is full. It is needed only if the sink can report
-   *   a full link, which it does by returning `slow-reader`
+   * @param backlog the byte budget for facts that wait while the link is full. It is needed only if `sink`, which sends
+   *   the facts, can refuse one because the link is full
    */
   constructor(peer: PeerId, path: string, sink: FactSink, backlog: FactBacklog = new FactBacklog(0)) {
     this.peer = peer;

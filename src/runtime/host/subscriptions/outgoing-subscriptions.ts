@@ -5,8 +5,8 @@ import type { PeerId } from '../../../base/ids.ts';
 export interface Watch {
   readonly path: string;
   /**
-   * The watched agent's last answer was a refusal. It may still accept later, since its node can reconsider refused
-   * watches.
+   * The watched agent's last answer was a refusal. It may still accept later, since its node remembers refused watches,
+   * and retries them when the agent starts or asks for that.
    */
   refused: boolean;
   kicked: boolean;
@@ -28,8 +28,9 @@ export class OutgoingSubscriptions {
   readonly #byName = new Map<string, Watch>();
 
   /**
-   * Begins a subscription. It replaces one that was refused or has another path.
-   * @returns `undefined` if it exists already
+   * Begins a subscription. It replaces an earlier one with the same wire, peer and agent, if that one was refused or
+   * kicked, or has another path.
+   * @returns `undefined` if the same subscription is active already
    */
   begin(name: WatchName, path: string): Watch | undefined {
     const key = keyOf(name);

@@ -4,7 +4,10 @@ import type { Subscriber } from './incoming-subscriptions.ts';
 
 export interface ListenersPort {
   up(peer: PeerId): void;
-  /** @param kicked whether this node ended the peer's last subscription */
+  /**
+   * Called when a peer no longer subscribes to the agent's rumors.
+   * @param kicked whether this node ended the peer's last subscription
+   */
   down(peer: PeerId, kicked: boolean): void;
 }
 
@@ -18,7 +21,10 @@ export class RumorSubscriberTracker {
     return [...this.#open.keys()];
   }
 
-  /** Calls `up` for each current subscriber, then reports every change. */
+  /**
+   * Registers a listener. Its `up` is called at once for each peer that subscribes to the agent's rumors. From then on
+   * the listener is told whenever a peer subscribes or leaves.
+   */
   subscribe(port: ListenersPort): void {
     this.#ports.add(port);
     for (const peer of this.peers) port.up(peer);
