@@ -79,7 +79,8 @@ export class AgentNumbers {
   }
 
   /**
-   * Notes that the database was wiped, so that the number by which the seen-log refers to each agent is written again.
+   * Notes that the database was wiped, as a browser may do. The number by which the seen-log refers to each agent must
+   * then be written again.
    */
   lost(): void {
     this.#written.clear();

@@ -82,7 +82,8 @@ export class CommitBatch {
       at += ID_RECORD_BYTES;
     }
     this.#port.remembered(bytes);
-    // The seen-set in RAM has read the tags, so those that must not reach the disk can be erased now.
+    // Each id record has a hash of the peer that sent the rumor. The seen-set in RAM has read these hashes now, so
+    // erase those that must not reach the disk, where they could reveal a rumor's author.
     entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
   }
 

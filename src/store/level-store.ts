@@ -81,8 +81,8 @@ export class LevelStore implements Store {
   readonly #journal: Journal;
   #writeBehind!: WriteBehind;
   /**
-   * For each agent, where {@link load} found its rumor log in the journal. The agent's first start takes this entry,
-   * and each later start scans the journal again.
+   * For each agent, where {@link load} found its rumor log in the journal. The agent's first start uses and deletes
+   * this entry, and each later start scans the journal again.
    */
   readonly #foundRumors = new Map<string, RumorPart[]>();
   readonly #hasRead = new Set<string>();
@@ -227,7 +227,7 @@ export class LevelStore implements Store {
 
   /**
    * Schedules the physical erasure of an agent's deleted values. The request is saved in the same journal record as the
-   * deletion. If the lazy import of the purger fails, the next erasure or start retries.
+   * deletion. The code that erases is imported on demand. If that import fails, the next erasure or start retries.
    */
   #purge(agent: string): void {
     const unpurged = this.#unpurged.set(agent, {});
@@ -272,8 +272,9 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Makes the database writable again after a failure, and refills it if it was wiped. Concurrent calls share one
-   * attempt, since the journal and the write-behind buffer may both notice the failure.
+   * Makes the database writable again after a failure, and writes the node's state again if a browser has wiped the
+   * database. Concurrent calls share one attempt, since the journal and the write-behind buffer may both notice the
+   * failure.
    */
   #recover(): Promise<void> {
     const { recover, restoreHeader: refill } = this.#database;
@@ -434,8 +435,9 @@ export class LevelStore implements Store {
   }
 
   /**
-   * Fails a batch, and also the changes appended since, which may depend on it. The node's own values (`writeMeta`)
-   * move to the next batch for a retry. No commit is scheduled for them: on a full disk, that would be a busy loop.
+   * Reports a failed group commit to its callers, and also fails the changes appended since, which may depend on it.
+   * Values that belong to the node itself, not to an agent, move to the next commit for a retry. No commit is scheduled
+   * for them: on a full disk, that would be a busy loop.
    */
   #failed(batch: CommitBatch, cause: Error): void {
     const next = this.#openBatch;

@@ -1,4 +1,7 @@
-/** Opens the store of a node. A corrupt database in the node's directory is repaired or set aside, and reported. */
+/**
+ * Opens the store of a node. A corrupt database in the node's directory is repaired, or else renamed and replaced by an
+ * empty one. Either is reported.
+ */
 import { findTorn } from '#database';
 import { expect, HearsayError } from '../base/errors.ts';
 import { lazily } from '../base/util/lazy-import.ts';
@@ -23,15 +26,16 @@ export interface StoreOptions {
    */
   readonly durability?: 'process' | 'power';
   /**
-   * Called with `HEARSAY_STORE_DAMAGED` if the database was corrupt; the error's `value` is a {@link Rescue}. Also
-   * called with `HEARSAY_STORE_FAILED` when the database starts to reject writes.
+   * Called with `HEARSAY_STORE_DAMAGED` if the database was corrupt; the error's `value` is a {@link Rescue}, which
+   * says what was done about it and what was lost. Also called with `HEARSAY_STORE_FAILED` when the database starts to
+   * reject writes.
    */
   readonly damaged?: (error: HearsayError) => void;
 }
 
 /**
- * Opens the store, or creates it, and loads its in-memory state. A corrupt database in a directory is repaired or set
- * aside. A corrupt database that the caller passed is refused.
+ * Opens the store, or creates it, and loads its in-memory state. A corrupt database in a directory is repaired, or else
+ * renamed and replaced by an empty one. If the caller passes an open database that is corrupt, this function throws.
  * @param location a directory for this node alone, or a database that the caller closes
  * @param now wall clock, ms since 1970
  * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_NEWER_SCHEMA`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`,

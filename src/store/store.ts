@@ -11,8 +11,8 @@ export interface EventChanges {
   readonly agent: string;
   readonly saves?: readonly ValueChange[];
   /**
-   * Requests physical erasure of all values that the agent has overwritten or deleted, now or earlier. The values leave
-   * the files a little later: see purge/purger.ts.
+   * Requests physical erasure of all values that the agent has overwritten or deleted, now or earlier. The values are
+   * removed from the files of the journal and the database a little later: see purge/purger.ts.
    */
   readonly isErasure?: boolean | undefined;
   readonly timers?: readonly TimerChange[];
@@ -39,14 +39,17 @@ export interface TimerChange {
 }
 
 /**
- * An update of the seen-set. It is merged with the id's entry: the higher hop count wins, and flags stay set. Pass only
- * updates that change the entry, since each update takes a record on disk.
+ * An update of the seen-set. It is merged with the id's entry: the higher hop count wins, and the flags `delivered` and
+ * `relayed` are never cleared. Pass only updates that change the entry, since each update takes a record on disk.
  */
 export interface Remembered extends Seen {
   readonly id: RumorId;
   /** The peer that first sent the rumor. `undefined` for this node's own rumors. */
   readonly from?: PeerId | undefined;
-  /** Whether `from` must leave no trace on disk. The seen-set in RAM still uses it for fair eviction. */
+  /**
+   * Whether the peer that sent the rumor (`from`) must not be recorded on disk, as with proxy passing. The seen-set in
+   * RAM still records it, so that a full set can evict the ids of the peer that sent the most.
+   */
   readonly isDiscreet?: boolean;
 }
 
@@ -172,7 +175,8 @@ export interface Store {
   append(changes: EventChanges, done: CommitCallback): void;
   /**
    * Starts the pending group commit now, without waiting for the end of the turn. In a node's own directory the commit
-   * is on disk when this method returns, unless it has more than 1 MiB or `durability` is `power`.
+   * is on disk when this method returns, unless it has more than 1 MiB or must be synced to survive a power cut
+   * (`durability: 'power'`).
    */
   commit(): void;
   /** Resolves when everything appended so far is on disk or has failed. */

@@ -1,4 +1,4 @@
-/** The report of a corrupt database that was repaired or set aside. */
+/** The report of a corrupt database that was repaired, or renamed and replaced by an empty one. */
 import { HearsayError } from '../../base/errors.ts';
 
 /** The outcome of recovering a corrupt database. */
@@ -12,7 +12,10 @@ export interface Rescue {
   readonly kept: string | undefined;
 }
 
-/** Creates the `HEARSAY_STORE_DAMAGED` error that tells the user how a corrupt database was repaired or set aside. */
+/**
+ * Creates the `HEARSAY_STORE_DAMAGED` error that tells the user that a corrupt database was repaired and what was lost,
+ * or where it was moved to make way for an empty one.
+ */
 export function rescued(rescue: Rescue, cause?: unknown): HearsayError {
   const { found, outcome, lost, kept } = rescue;
   const result =

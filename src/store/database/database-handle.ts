@@ -1,4 +1,7 @@
-/** The handle of an open database, which hides whether it is LevelDB, IndexedDB or one that the caller opened. */
+/**
+ * The handle of an open database, which hides whether it is LevelDB, IndexedDB or a database that the app supplied (the
+ * node's option `store`).
+ */
 import type { Journal } from '../journal/journal-interface.ts';
 import type { Database } from './level-helpers.ts';
 
@@ -23,7 +26,7 @@ export interface DatabaseHandle {
    */
   readonly makeJournal: (keptBytes: number, isSynced: boolean, secret: number, recover: Recover) => Journal;
   readonly recover: Recover;
-  /** Closes the database, unless the caller opened it. */
+  /** Closes the database, unless the app supplied it (the node's option `store`), in which case the app closes it. */
   readonly release: () => Promise<void>;
 }
 

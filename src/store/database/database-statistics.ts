@@ -89,7 +89,10 @@ async function inspectCopy(dir: string): Promise<Inspection> {
   }
 }
 
-/** Copies all files except the journal. @returns the total size, and the journal's share of it */
+/**
+ * Copies the files of a database's folder, except the journal's segments.
+ * @returns the total size of the folder's files, and the size of the journal's segments among them
+ */
 async function copyFiles(
   from: string,
   to: string,

@@ -37,7 +37,8 @@ export async function holdFolder(folder: string): Promise<() => void> {
 
 /**
  * Runs `work` under the inter-process lock, to repair, check or move the files of a closed database. LevelDB takes no
- * lock for such work. The caller must already have called {@link holdFolder}.
+ * lock for such work. The caller must already have locked the folder against other nodes of this process, with
+ * {@link holdFolder}.
  * @throws an error with the code `LEVEL_LOCKED` if another process uses the folder
  */
 export async function withLock<T>(folder: string, work: () => Promise<T>): Promise<T> {

@@ -102,7 +102,7 @@ function refused(dir: string, cause: unknown): HearsayError {
 
 /**
  * The browser's counterpart of LevelDB's recovery after a failed write. It returns no recovery function, since a
- * database that the caller opened in a browser needs none.
+ * database that the app supplied in a browser (the node's option `store`) needs none.
  */
 export function recoveryOf(_db: Database, _isOurs: boolean): undefined {
   return undefined;

@@ -11,7 +11,7 @@
  *     a <length> <agent> timer <wire>    a timer, ms since 1970 as a double
  *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double
  *     s <bucket> <sequence>              a batch of the seen-log, see seen/id-record.ts
- *     j <position>                       a journal record, only in IndexedDB or a database that the caller opened
+ *     j <position>                       a journal record, only in IndexedDB or a database that the app supplied
  *
  * Every value ends with a checksum (checksum.ts), except those of `schema`, `migrating` and the journal. Sans-I/O.
  */

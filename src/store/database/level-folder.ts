@@ -1,6 +1,6 @@
 /**
- * The database backend for Node: opens, repairs and sets aside the LevelDB in a node's directory. `#database` in
- * package.json picks this file on Node and indexed-db.ts elsewhere.
+ * The database backend for Node: opens and repairs the LevelDB in a node's directory, and renames one that is beyond
+ * repair. `#database` in package.json picks this file on Node and indexed-db.ts elsewhere.
  */
 import { chmod, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';

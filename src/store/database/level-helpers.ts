@@ -73,7 +73,7 @@ export function storeError(error: unknown): HearsayError {
   });
 }
 
-/** Whether an error of {@link storeError} means that data are lost or unreadable. */
+/** Whether an error is a `HEARSAY_STORE_DAMAGED`, which means that stored data are lost or corrupt. */
 export function isDamage(error: unknown): error is HearsayError {
   return error instanceof HearsayError && error.code === 'HEARSAY_STORE_DAMAGED';
 }

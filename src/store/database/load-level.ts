@@ -3,7 +3,7 @@ import type * as level from 'level';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 
-/** Loads the package `level`. A node whose caller supplies the database never needs it. */
+/** Loads the package `level`. A node never needs it if the app supplies its own database (the option `store`). */
 export const loadLevel: () => Promise<typeof level> = lazily(async () => {
   try {
     return await import('level');

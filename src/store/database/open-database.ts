@@ -1,6 +1,7 @@
 /**
- * Opens the database and validates its header: the entries that hold its schema version, id and secret. A database that
- * is corrupt, has a newer schema or belongs to another program is refused and left unchanged.
+ * Opens the database and validates its header: the entries that hold its schema version, its random id and a random
+ * secret for keyed hashes. A database that is corrupt, has a newer schema or belongs to another program is refused and
+ * left unchanged.
  */
 import { openDir, recoveryOf } from '#database';
 import { expect, HearsayError } from '../../base/errors.ts';
@@ -22,12 +23,15 @@ import {
 } from './key-layout.ts';
 
 /**
- * The location of a store: a directory for this node alone, or a database that the caller opens and closes. With
- * `wait`, opening waits until no other node uses the directory.
+ * The location of a store: a directory for this node alone, or a database that the app supplies, and itself opens and
+ * closes. With `wait`, opening waits until no other node uses the directory.
  */
 export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | { readonly level: AnyLevel };
 
-/** A database with a valid header (schema version, id and secret) and the current schema. */
+/**
+ * A database in the current schema whose header entries are valid: its schema version, its random id and its random
+ * secret for keyed hashes.
+ */
 export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
   /**
@@ -41,7 +45,8 @@ export interface OpenedDatabase extends DatabaseHandle {
    */
   schema: number;
   /**
-   * Rewrites the database's header (schema version, id and secret) if the database was wiped while it was open.
+   * Rewrites the database's header entries (schema version, random id, and secret for keyed hashes) if the database was
+   * wiped while it was open, as when a user clears a browser's site data.
    * @returns whether it was wiped
    */
   readonly restoreHeader: () => Promise<boolean>;
@@ -54,8 +59,8 @@ const INCARNATION_BYTES = 16;
 const loadMigrations = /* @__PURE__ */ lazily(() => import('./migrations.ts'));
 
 /**
- * The sublevel prefixes in use in each database that a caller opened, so that two nodes cannot share a sublevel. A
- * node's directory has a file lock instead.
+ * The sublevel prefixes in use in each database that an app supplied (the node's option `store`), so that two nodes
+ * cannot share a sublevel. A node's directory has a file lock instead.
  */
 const inUse = new WeakMap<Database, Set<string>>();
 
@@ -117,8 +122,8 @@ function locationOf(db: Database): { readonly root: Database; readonly prefix: s
 }
 
 /**
- * Reads the database's header (schema version, id and secret), and migrates an earlier schema. An empty database gets a
- * new header first.
+ * Reads the database's header entries (schema version, random id, and secret for keyed hashes), and migrates an earlier
+ * schema. An empty database gets a new header first.
  */
 async function readHeader(db: Database, where: string): Promise<Header> {
   const stored = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);

@@ -51,7 +51,8 @@ export async function setAside<T>(
 
 /**
  * Deletes entries with a wrong checksum.
- * @returns a description of the losses of each kind, or `undefined` if the database's schema version cannot be read
+ * @returns for each kind of database key, a text that says how many entries were deleted; or `undefined` if the
+ *   database's schema version cannot be read
  */
 async function salvage(db: Database): Promise<string[] | undefined> {
   const schema = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);

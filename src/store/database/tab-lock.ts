@@ -25,8 +25,8 @@ export async function lockForTab(dir: string, wait: boolean, lost: () => void): 
 }
 
 /**
- * Handles the back/forward cache. In Safari, a restored page has lost its lock, and another tab may have written
- * meanwhile. So a restored page is reloaded.
+ * Handles the back/forward cache. In Safari, a restored page has lost its cross-tab lock on the node's database, and
+ * another tab may have written meanwhile. So a restored page is reloaded.
  */
 function watchPage(lost: () => void): () => void {
   const end = new AbortController();

@@ -90,7 +90,8 @@ interface ClassicLevel {
 }
 
 /**
- * Returns a function that recovers a caller's LevelDB after a failed write, by making it start a new write-ahead log.
+ * Returns a function that makes a LevelDB which the app supplied safe to write again after a failed write, by making it
+ * start a new write-ahead log.
  * @param db the root database, not a sublevel
  * @param isOurs whether the node uses the whole database, and so may reopen it
  * @returns `undefined` for databases other than LevelDB, which need no recovery

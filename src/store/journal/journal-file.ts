@@ -32,8 +32,8 @@ const SYNC_BYTES: number = 1024 * 1024;
 export const JOURNAL_PREFIX = 'journal-';
 const JOURNAL_NAME: RegExp = /^journal-(0|[1-9][0-9]*)$/;
 /**
- * The file name of the redo log that makes `rewrite` atomic. The file holds one record, whose `put` operations map
- * journal positions to their replacement records.
+ * The file name of the redo log that makes it atomic to overwrite journal records in place (`rewrite`). The file holds
+ * one record, whose `put` operations map journal positions to their replacement records.
  */
 const REDO_FILE = 'redo';
 const MODE = 0o600;
@@ -59,8 +59,9 @@ export class JournalFile implements Journal {
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
    * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
-   * @param folder tells whether this node holds the directory's lock. While LevelDB is being reopened it does not, and
-   *   writes wait for the promise `folder.absence`. See database/write-failure-recovery.ts
+   * @param folder tells whether this node holds the directory's lock. The lock is released while LevelDB is being
+   *   reopened. `folder.absence` is then a promise that resolves once the lock is held again, and writes wait for it.
+   *   See database/write-failure-recovery.ts
    */
   constructor(
     dir: string,
@@ -177,7 +178,8 @@ export class JournalFile implements Journal {
   async rewrite(records: readonly Rewritten[]): Promise<void> {
     await this.#folder.absence;
     const starts = (): readonly number[] => this.#files.map(({ from }) => from);
-    // An earlier rewrite that failed may have left a torn record, so its redo log is applied first.
+    // An earlier attempt to overwrite records may have failed and left one torn. Its redo log, the file that holds the
+    // replacement records, is then still there, and is applied first.
     if (existsSync(join(this.#dir, REDO_FILE))) await this.#redo(starts());
     if (records.length === 0) return;
     const operations = records.map(
@@ -189,21 +191,27 @@ export class JournalFile implements Journal {
       await writeFile(name, concat(pieces), { mode: MODE, flush: true });
       syncDirectory(this.#dir);
     } catch (error) {
-      // Removes the partial redo log, since a full disk needs the space.
+      // The redo log, the file that holds the replacement records, could not be written in full. Remove it, since a
+      // full disk needs the space.
       await rm(name, { force: true });
       throw error;
     }
     await this.#redo(starts());
   }
 
-  /** Applies the redo log unless it is torn, and deletes it. @param starts the segments' start positions, in order */
+  /**
+   * Overwrites journal records with the replacements that the redo log holds, unless that file is torn, and then
+   * deletes the file.
+   * @param starts the segments' start positions, in order
+   */
   async #redo(starts: readonly number[]): Promise<void> {
     const name = join(this.#dir, REDO_FILE);
     const records: Rewritten[] = [];
     readRecords(await readFile(name), this.#secret, (at) => ({
       operation: (one) => {
-        // Only the redo log's outer record, at offset 0, counts. If that record is torn, `readRecords` resynchronises
-        // and finds the replacement records nested in it, which must not be applied.
+        // The redo log is one record, at offset 0, whose values are the replacements for journal records. If it is
+        // torn, `readRecords` scans on for an intact record, and finds those nested replacements. They must not be
+        // taken for records of the redo log itself.
         if (at === 0 && one.type === 'put') records.push({ position: journalPosition(one.key), record: one.value });
       },
       rumors: () => undefined,

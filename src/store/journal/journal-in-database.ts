@@ -1,6 +1,6 @@
 /**
  * The write-ahead log inside a key-value database, with one value for each record. Used with IndexedDB, and with a
- * database that the caller opened.
+ * database that the app supplied (the node's option `store`).
  */
 import { concat } from '../../base/util/concat.ts';
 import { VIEW } from '../database/level-helpers.ts';
@@ -114,8 +114,8 @@ export class JournalInDatabase implements Journal {
   }
 
   /**
-   * Writes records, and after a failure recovers the database and retries once. A database batch is atomic, so a failed
-   * one can be repeated.
+   * Writes records. After a failure it makes the database writable again, for example by reopening it, and retries
+   * once. A database batch is atomic, so a failed one can be repeated.
    */
   async #writeSafely(records: readonly Rewritten[]): Promise<void> {
     // Databases that do not know `sync` ignore it.

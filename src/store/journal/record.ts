@@ -221,8 +221,8 @@ export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
 /** Receives the entries of one record. The bytes are views, not copies. */
 export interface JournalVisitor {
   /**
-   * Receives a put or a delete of a database key. This callback and `ids` are optional: if one is absent, its entries
-   * are skipped without being decoded.
+   * Receives a put or a delete of a database key. This callback is optional, and so is `ids`, which receives additions
+   * to the seen-set. If one is absent, its entries are skipped without being decoded.
    */
   operation?(operation: Operation): void;
   ids?(records: Uint8Array): void;

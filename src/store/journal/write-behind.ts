@@ -68,12 +68,15 @@ export class WriteBehind {
     this.#checkpoint = this.#end = checkpoint;
   }
 
-  /** Whether the database rejects writes, and the backlog exceeds {@link MAX_STUCK_BYTES}. */
+  /** Whether the database rejects writes, and lags more than {@link MAX_STUCK_BYTES} behind the journal. */
   get isStuck(): boolean {
     return this.#hasFailed && this.#end - this.#checkpoint > MAX_STUCK_BYTES;
   }
 
-  /** Whether a write has failed, so that the database must be recovered before the next one. */
+  /**
+   * Whether a write has failed, so that the database must be made writable again, for example by reopening it, before
+   * the next one.
+   */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
@@ -146,7 +149,8 @@ export class WriteBehind {
   }
 
   /**
-   * Call it when a database write outside this class has failed, so that the next write recovers the database first.
+   * Call it when a database write outside this class has failed, so that the database is made writable again, for
+   * example by reopening it, before the next write.
    */
   failed(): void {
     this.#hasFailed = true;

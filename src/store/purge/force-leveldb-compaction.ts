@@ -34,7 +34,8 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
     await write(port, () => boundsOf(db, agent));
     await level.compactRange(...range);
   }
-  // A database that the caller opened also holds the journal, whose overwritten records must be compacted away too.
+  // If the app supplied the database, the journal is stored inside it, not in files. The journal's overwritten records
+  // must be compacted away too.
   await level.compactRange(JOURNAL_RANGE.gte, JOURNAL_RANGE.lt, KEYS);
   await awaitIterators(port);
   // Tables that a reader pinned during their compaction are deleted only by the next compaction, so an empty range is
@@ -45,9 +46,9 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
 }
 
 /**
- * Waits for running deletes and merges of the seen-log, and throws if the seen-log is still being read: an open
- * iterator keeps LevelDB from deleting the files that hold erased values. Iterators over the state of agents need no
- * check, since they are serialised with the purge's writes.
+ * Waits until the seen-log's batches are no longer being deleted or merged, and throws if the seen-log is still being
+ * read: an open iterator keeps LevelDB from deleting the files that hold erased values. Iterators over the state of
+ * agents need no check, since they take the same mutex as the writes in this file.
  */
 async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
   await ids.idle();

@@ -1,7 +1,7 @@
 /**
- * Physical erasure. After a commit with `isErasure`, every value that its agent has overwritten or deleted is removed
- * from the files of the journal and of LevelDB. The agent stays listed on disk until that is done, so a crash or a full
- * disk only delays the purge.
+ * Physical erasure, called a purge. Once a commit asks for it (`isErasure`), every value that the committing agent has
+ * overwritten or deleted is removed from the files of the journal and of LevelDB. The request stays on disk until that
+ * is done, so a crash or a full disk only delays the purge.
  */
 import { unref } from '#platform';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
@@ -11,27 +11,27 @@ import { scrubJournal } from './scrub-journal.ts';
 import type { ScrubPort } from './scrub-journal.ts';
 
 /**
- * The delay from a request for erasure to the purge of the files, so that several requests share one purge (our
- * choice).
+ * The delay from a request to physically erase deleted values until they are purged from the files of the journal and
+ * the database. It lets several requests share one purge (our choice).
  */
 export const PURGE_DELAY_MS = 10_000;
 /**
- * The rate limit of purges, which read the journal and rewrite an agent's tables: this many in a row, then one per
- * interval (our choice).
+ * The rate limit of purges: this many in a row, then one per interval (our choice). A purge physically erases deleted
+ * values, and is costly, since it reads the journal and rewrites an agent's LevelDB tables.
  */
 const PURGE_BURST = 10;
 export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
 
 export interface PurgerPort extends ScrubPort, AgentCompactionPort {
   /**
-   * The agents whose deleted values still have to be removed from the files. Each request for erasure stores a fresh
-   * token object as the agent's value. If a purge finds another token at its end than at its start, a request arrived
-   * meanwhile, and the agent stays listed.
+   * The agents whose deleted values still have to be erased from the files of the journal and the database. Each
+   * request for erasure sets the agent's entry to a new object. If that object changes while the erasure runs, another
+   * request has arrived, and the agent stays in this map.
    */
   readonly unpurged: Map<string, object>;
   /**
-   * Saves the names of the agents whose deleted values are still in the files (`unpurged`) with the next group commit,
-   * so that a restart resumes erasing them.
+   * Saves the names of the agents whose deleted values are still in the files of the journal or the database, so that a
+   * restart resumes erasing those values. The names are written with the next group commit.
    */
   saveUnpurged(): void;
   flush(): Promise<void>;
@@ -41,7 +41,10 @@ export interface PurgerPort extends ScrubPort, AgentCompactionPort {
 export class Purger {
   readonly #port: PurgerPort;
   readonly #budget: TokenBucket;
-  /** The timer of the rate-limit pause after a purge, or of the delay before the next one. */
+  /**
+   * The timer that delays the next purge, the physical erasure of deleted values: either to collect several requests,
+   * or to enforce the rate limit.
+   */
   #timer: ReturnType<typeof setTimeout> | undefined;
   #running: Promise<void> | undefined;
   #isClosed = false;
@@ -52,15 +55,17 @@ export class Purger {
   }
 
   /**
-   * Schedules a purge of deleted values from the files. Call it after each change of the list of agents that await a
-   * purge (`unpurged`).
+   * Schedules a purge, which erases deleted values from the files of the journal and the database. Call it after each
+   * change of the list of agents that await a purge (`unpurged`).
    */
   wake(): void {
     if (this.#isClosed || this.#timer !== undefined || this.#port.unpurged.size === 0) return;
     this.#timer = unref(setTimeout(() => void (this.#running = this.#run()), PURGE_DELAY_MS));
   }
 
-  /** Stops scheduling, and purges the pending deleted values from the files at once, regardless of the rate limit. */
+  /**
+   * Stops the timer, and erases at once all deleted values that await physical erasure, regardless of the rate limit.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
@@ -89,8 +94,8 @@ export class Purger {
       await scrubJournal(port, [...due.keys()], end);
       await compactAgents(port, [...due.keys()]);
     } catch {
-      // The agents stay on the list of those that await a purge, so the next purge retries. The error needs no report
-      // here, since ordinary commits report a failing disk.
+      // The agents stay on the list of those whose deleted values await physical erasure, so the next attempt includes
+      // them. The error needs no report here, since ordinary commits report a failing disk.
       return;
     }
     for (const [agent, stamp] of due) if (port.unpurged.get(agent) === stamp) port.unpurged.delete(agent);

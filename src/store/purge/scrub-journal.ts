@@ -13,7 +13,7 @@ import type { WriteBehind } from '../journal/write-behind.ts';
 
 /**
  * Journal records from which erased values were removed are written back whenever this many bytes of them have
- * accumulated (our choice). Pending changes to the database are flushed at the same size.
+ * accumulated (our choice). The write-behind buffer flushes at the same size.
  */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;
 

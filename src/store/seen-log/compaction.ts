@@ -43,11 +43,14 @@ const LARGE_BATCH: number = MERGE_EVERY / 2;
  * That limit is twice the usual two records for each id.
  */
 const MAX_RECORDS_PER_ID = 4;
-/** The key under which the node saves the {@link CompactionState}, as two u32. */
+/**
+ * The database key under which the seen-set's expiry clock and its number of ids are saved for the next start, as two
+ * u32.
+ */
 const STATE_KEY = '~store';
 const STATE_BYTES = 8;
 
-/** The state that compaction saves every hour and at closing, for the next start. */
+/** The seen-set's expiry clock and its number of ids. They are saved every hour and at closing, for the next start. */
 export interface CompactionState {
   /**
    * The clock against which rumor ids expire, in six-hour buckets since 1970. It follows the wall clock at a limited
@@ -59,7 +62,7 @@ export interface CompactionState {
 }
 
 /**
- * Reads the {@link CompactionState} that the previous run saved.
+ * Reads the seen-set's expiry clock and its number of ids, as they were saved before this start.
  * @returns `undefined` for a new database
  * @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database
  */
@@ -96,7 +99,7 @@ export class Compaction {
   #mergedTo = LOG_START;
   /** The number of id records in the seen-log. */
   #records = 0;
-  /** The number of id records written to the seen-log since the last merge. */
+  /** The number of id records written to the seen-log since its small batches were last merged into larger ones. */
   #unmerged = 0;
   #merging = false;
   #expiry: ReturnType<typeof setTimeout> | undefined;
@@ -107,7 +110,10 @@ export class Compaction {
     this.#truncationPoints = new TruncationPoints(Math.ceil(port.limits.maxSeen * SLACK));
   }
 
-  /** Counts id records that were loaded from the seen-log or appended to it, to decide when to merge and truncate. */
+  /**
+   * Counts id records that were loaded from the seen-log or appended to it, to decide when to merge its small batches
+   * and delete its oldest ones.
+   */
   added(records: number): void {
     this.#records += records;
     this.#unmerged += records;
@@ -134,14 +140,15 @@ export class Compaction {
   }
 
   /**
-   * Truncates and merges the seen-log as needed. Call it after each flush of the write-behind buffer.
+   * Deletes the seen-log's oldest batches, and merges its small ones into larger ones, as needed. Call it after each
+   * flush of the write-behind buffer.
    * @param records the number of id records that the flush appended
    */
   committed(records: number): void {
     this.added(records);
     this.#truncate();
-    // Merging only serves to combine small batches of ids. So skip a batch that is already large, unless smaller
-    // batches before it are waiting for a merge.
+    // The seen-log's small batches of ids are merged into larger ones from time to time. A batch that is large already
+    // is left out, unless smaller batches before it are waiting to be merged.
     if (records === this.#unmerged && records >= LARGE_BATCH && !this.#isLong && !this.#merging) {
       this.#unmerged = 0;
       this.#mergedTo = this.#port.sequence.next;
@@ -179,14 +186,15 @@ export class Compaction {
 
   /**
    * Merges the small batches that were appended to the seen-log since the last merge. If the seen-log has too many
-   * records for the seen-set's size limit, merges all its batches, which removes superseded records.
+   * records for the seen-set's size limit, merges all its batches, which leaves one record for each id.
    */
   #merge(before: LogPosition): void {
     const from = this.#isLong ? LOG_START : this.#mergedTo;
     if (this.#merging || !isBefore(from, before)) return;
     this.#merging = true;
     const { db, log, seen } = this.#port;
-    // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
+    // Reset the count of id records that await a merge of their batches even if the merge then fails, so that a failing
+    // merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
       // The code that merges batches is imported on demand. If the import fails, this merge is skipped, and the

@@ -2,8 +2,8 @@
  * Merges small batches of the seen-log into full ones, with one record for each id that is still in the seen-set. A
  * million batches of one id would take seconds to load.
  *
- * A merged batch takes the key of the last of its inputs, so the positions that truncation-points.ts has noted stay
- * valid.
+ * A merged batch takes the key of the last of its inputs, so it is still safe to truncate the seen-log at the
+ * positions that were noted for that purpose before the merge (truncation-points.ts).
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/level-helpers.ts';
@@ -21,8 +21,8 @@ import { GrowableBuffer } from './growable-buffer.ts';
  */
 const FULL_BYTES: number = 256 * 1024;
 /**
- * The most bytes of the seen-log that a merge reads and processes in one turn of the event loop (our choice). That
- * takes a few ms.
+ * The most bytes of the seen-log that are read and processed in one turn of the event loop while its small batches are
+ * merged into larger ones (our choice). That takes a few ms.
  */
 const READ_BYTES: number = 256 * 1024;
 

@@ -33,7 +33,7 @@ export class SeenLog {
   readonly #space: DiskSpaceReclaimer;
   readonly #failed: () => void;
 
-  /** @param failed called when a delete or a merge failed */
+  /** @param failed called when deleting or merging batches of the seen-log has failed */
   constructor(db: Database, space: DiskSpaceReclaimer, failed: () => void) {
     this.#db = db;
     this.#space = space;
@@ -56,8 +56,8 @@ export class SeenLog {
   }
 
   /**
-   * Deletes the seen-log's batches before `end`. Does nothing while another delete or a merge runs. The next call
-   * covers any range that was skipped, or whose delete failed.
+   * Deletes the seen-log's batches before `end`. Does nothing while batches are already being deleted or merged. The
+   * next call covers any range that was skipped, or whose delete failed.
    */
   clearBefore(end: LogPosition): void {
     if (this.#working !== undefined || !isBefore(this.#start, end)) return;
@@ -70,7 +70,8 @@ export class SeenLog {
   }
 
   /**
-   * Serialises deletes and merges of the seen-log: runs `work` once the previous one has ended.
+   * A mutex for operations that delete or merge the seen-log's batches: runs `work` once the previous such operation
+   * has ended.
    * @param work receives the position at which the seen-log begins
    */
   exclusively(work: (start: LogPosition) => Promise<void>): Promise<void> {

@@ -20,16 +20,16 @@ export class TruncationPoints {
   #last = 0;
 
   /**
-   * @param step the least number of ids between two truncation points. The seen-log may be this many ids longer than
-   *   necessary.
+   * @param step the least number of ids between two of the positions at which the seen-log can be truncated. The
+   *   seen-log may therefore be this many ids longer than necessary.
    */
   constructor(step: number) {
     this.#step = step;
   }
 
   /**
-   * Notes a position, `end`, at which the seen-log can be truncated later. Does nothing if too few ids (the
-   * constructor's `step`) were added since the previous such position.
+   * Notes a position, `end`, at which the seen-log can be truncated later. Does nothing if only a few ids were added
+   * since the previous such position, which keeps the list of positions short.
    * @param added how many ids have entered the seen-set so far. The seen-log before `end` must hold only those ids
    */
   note(added: number, end: LogPosition): void {

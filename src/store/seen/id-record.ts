@@ -22,19 +22,22 @@ const RESERVED = 0x0c;
 const FLAGS = 0x0f;
 const HOPS = 0xf0;
 
-// A seen-set entry's hop count and flags are packed into one byte. This table has the decoded form of all 256 values,
-// so that `unpackSeen` allocates nothing.
+// A seen-set entry's hop count and its flags `delivered` and `relayed` are packed into one byte. This table has the
+// decoded form of all 256 values, so that `unpackSeen` allocates nothing.
 const STATES: readonly Seen[] = Array.from({ length: 256 }, (_, state) =>
   Object.freeze({ hops: state >>> 4, delivered: (state & DELIVERED) !== 0, relayed: (state & RELAYED) !== 0 }),
 );
 
-/** Packs a seen-set entry's hop count and flags into one byte. */
+/** Packs a seen-set entry's hop count, and its flags `delivered` and `relayed`, into one byte. */
 export function packSeen({ hops, delivered, relayed }: Seen): number {
   assert(Number.isInteger(hops) && hops >= 0 && hops <= MAX_HOPS, 'remembered hops are whole and from 0 to 15');
   return (hops << 4) | (relayed ? RELAYED : 0) | (delivered ? DELIVERED : 0);
 }
 
-/** Decodes the byte that holds a seen-set entry's hop count and flags. Equal bytes give the same frozen object. */
+/**
+ * Decodes the byte that holds a seen-set entry's hop count, and its flags `delivered` and `relayed`. Equal bytes give
+ * the same frozen object.
+ */
 export function unpackSeen(state: number): Seen {
   return STATES[state & 0xff]!;
 }
@@ -72,7 +75,10 @@ export function tagAt(bytes: Uint8Array, at: number): number {
   return (bytes[at + ID_BYTES + 1]! << 8) | bytes[at + ID_BYTES + 2]!;
 }
 
-/** Sets the sender's hash in the id record at offset `at` to 0, which this node's own rumors also have. */
+/**
+ * Erases, from the id record at offset `at`, the hash of the peer that sent the rumor. It becomes 0, as for this node's
+ * own rumors, so the record no longer tells where the rumor came from.
+ */
 export function eraseTag(bytes: Uint8Array, at: number): void {
   bytes.fill(0, at + ID_BYTES + 1, at + ID_BYTES + 3);
 }

@@ -117,8 +117,8 @@ export class IdRing<C extends Columns> {
   }
 
   /**
-   * Adds the id that was last looked up and not found. The caller must set the id's associated values (`columns`),
-   * which are still those of the slot's former id.
+   * Adds the id that was last looked up and not found. The caller must then write the id's values into the parallel
+   * arrays (`columns`), which still hold those of the slot's former id.
    * @returns the id's slot
    */
   add(): number {

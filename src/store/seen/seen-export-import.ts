@@ -26,8 +26,8 @@ const line = z.strictObject({
 }) satisfies z.ZodMiniType<SeenEntry, unknown>;
 
 /**
- * Imports entries into an agent's seen-set. They expire as if they had arrived now, whatever their `sinceMs` says. For
- * a known id, the higher hop count wins, and flags stay set.
+ * Imports entries into an agent's seen-set. They expire as if they had arrived now, whatever arrival time (`sinceMs`)
+ * they name. For a known id, the higher hop count wins, and the flags `delivered` and `relayed` are never cleared.
  * @returns the number of entries, once they are on disk
  * @throws HearsayError `HEARSAY_BAD_DATA` for an invalid entry, and errors of the store. The entries before it are
  *   kept.

@@ -20,14 +20,14 @@ import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
  */
 const FAIR_BUCKETS: number = (24 * 60 * 60 * 1000) / BUCKET_MS;
 /**
- * Fair eviction looks for an id from the peer that sent the most ids, and scans at most this many slots for one. If it
- * finds none, the oldest id is evicted (our choice). A scan of this many slots takes about 10 microseconds.
+ * A set that is full of recent ids evicts an id from the peer that sent the most, and scans at most this many slots for
+ * one. If it finds none, the oldest id is evicted (our choice). A scan of this many slots takes about 10 microseconds.
  */
 const MAX_SEARCHED = 1024;
 
 interface Bucket {
   readonly bucket: number;
-  /** How many ids had been appended to the set (`added`) before the first id of this time bucket. */
+  /** How many ids had ever been appended to the seen-set before the first id of this time bucket. */
   readonly from: number;
 }
 
@@ -49,15 +49,16 @@ export class SeenSet {
   /** How many ids in the set came from each peer, keyed by the peer's 16-bit hash (sender-hash-tags.ts). */
   readonly #countBySource: Map<number, number> = new Map();
   /**
-   * The 16-bit hash of the peer that sent the most ids in the set, whose ids are evicted first when the set is flooded.
-   * The choice may be stale, since it is recomputed only when a quarter of that peer's ids are gone.
+   * The 16-bit hash of the peer that sent the most ids in the set, whose ids are evicted first when the set is full and
+   * all its ids are less than a day old. The choice may be stale, since it is recomputed only when a quarter of that
+   * peer's ids are gone.
    */
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * When the set is flooded, a scan of the ring buffer finds an id to evict from the peer that sent the most. The next
-   * scan resumes this many slots after the oldest id. It does not start over when another peer becomes the top sender,
-   * since the slots passed so far were just given to new ids.
+   * When the set is full of recent ids, a new id overwrites one from the peer that sent the most, which a scan of the
+   * ring buffer finds. The next scan resumes this many slots after the oldest id. It does not start over when another
+   * peer becomes the top sender, since that would evict the new ids that were just written to the earlier slots.
    */
   #searchFrom = 0;
   #added = 0;
@@ -82,8 +83,8 @@ export class SeenSet {
   }
 
   /**
-   * The number of ids ever appended to the ring buffer. When the set is flooded, a new id overwrites another in place,
-   * and does not count.
+   * The number of ids ever appended to the ring buffer. When the set is full of recent ids, a new id instead overwrites
+   * one from the peer that sent the most, and does not count here.
    */
   get added(): number {
     return this.#added;
@@ -91,13 +92,16 @@ export class SeenSet {
 
   /**
    * The number of ids that have left the oldest end of the ring, by expiry or FIFO eviction. An id that a new one
-   * overwrote in place, as happens when the set is flooded, does not count.
+   * overwrote in place, as happens when the set is full of recent ids, does not count.
    */
   get dropped(): number {
     return this.#added - this.#ring.size;
   }
 
-  /** Looks a rumor id up without allocating: entries with the same hops and flags share one frozen object. */
+  /**
+   * Looks a rumor id up without allocating: entries with the same `hops`, `delivered` and `relayed` share one frozen
+   * object.
+   */
   get(id: RumorId): Seen | undefined {
     const slot = this.#ring.find(id);
     return slot < 0 ? undefined : unpackSeen(this.#ring.columns.state[slot]!);
@@ -109,7 +113,8 @@ export class SeenSet {
   }
 
   /**
-   * Adds an id, or merges its state: the higher hop count wins, and flags stay set.
+   * Adds an id. If the id is known, the higher hop count wins, and the flags `delivered` and `relayed` are never
+   * cleared.
    * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
    * @param bucket the current time bucket, never below that of the previous call
    */
@@ -120,7 +125,7 @@ export class SeenSet {
 
   /**
    * Adds the id of an encoded id record (id-record.ts) to the set. If the id is known, the higher hop count wins, and
-   * flags stay set.
+   * the flags `delivered` and `relayed` are never cleared.
    */
   mergeRecord(bytes: Uint8Array, at: number, bucket: number): void {
     this.#merge(this.#ring.findBytes(bytes, at), bytes[at + ID_BYTES]!, tagAt(bytes, at), bucket);
@@ -198,8 +203,8 @@ export class SeenSet {
   }
 
   /**
-   * The six-hour time bucket in which the oldest id arrived. It need not be the first in the list, since a bucket stays
-   * listed after all its ids were evicted.
+   * The six-hour time bucket in which the oldest id arrived. It need not be the first in the list of buckets, since a
+   * bucket stays listed after all its ids were evicted.
    */
   #oldestBucket(): number {
     const { dropped } = this;
