@@ -1,4 +1,7 @@
-/** The nodes of the overlay simulation, and the codes of their inputs in the trace hash. Sans-I/O. */
+/**
+ * The nodes of the overlay simulation, and numbers for their inputs. All inputs are hashed, to show whether two runs
+ * were identical. Sans-I/O.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
 
@@ -28,7 +31,10 @@ export interface SimulatedNode {
   readonly openLinks: Map<NodeIndex, number>;
 }
 
-/** The number that stands for each input and message type in the trace hash. */
+/**
+ * The number that stands for each input and message type in the hash over all inputs of a simulation, which shows
+ * whether two runs were identical.
+ */
 export const INPUT_CODES: Readonly<Record<OverlayInput['type'] | OverlayMessage['type'], number>> = {
   Started: 1,
   RecordChanged: 2,
@@ -51,7 +57,7 @@ export const INPUT_CODES: Readonly<Record<OverlayInput['type'] | OverlayMessage[
   ShuffleReply: 17,
 };
 
-/** Creates a node whose actor does nothing. */
+/** Creates a simulated node that ignores all inputs until it is given a behaviour (`actor`). */
 export function newNode(index: NodeIndex): SimulatedNode {
   return {
     index,

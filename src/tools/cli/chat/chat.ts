@@ -267,8 +267,8 @@ class ChatSession {
   async #runCommand(text: string): Promise<void> {
     const [, command = '', about = ''] = COMMAND.exec(text)!;
     try {
-      // The handlers for members and for roles both get every command, because an unrelated command must cancel a
-      // confirmation that either is waiting for.
+      // Some commands, such as `/remove`, are confirmed by typing them again. Any other command must cancel that
+      // pending confirmation, so the handlers for members and for roles both get every command.
       const answers = [this.#members.run(command, about, this.#people$.value), this.#roles.run(command, about)];
       const answer = (await Promise.all(answers)).find((one) => one !== undefined);
       if (answer === '') return;
@@ -313,7 +313,8 @@ class ChatSession {
       this.#note(`${where}, they can open this in a browser instead:`);
       this.#note(page);
     } catch (error) {
-      // A script that asked for an invite must see the failure in the exit code.
+      // If `/invite` came from piped input, a failure sets the exit code, so that the script which asked for the invite
+      // notices it.
       this.#isOk &&= !isAsked;
       this.#note((error as Error).message, 'yellow');
     }
@@ -336,8 +337,8 @@ class ChatSession {
   }
 
   #warn(event: GroupEvent): void {
-    // `eventText` has no sentence for the events `not-saved` and `stopped`. They mean that data is missing on this
-    // device, so the chat prints their raw reason instead.
+    // `eventText`, which words a group's events for the user, has no sentence for `not-saved` and `stopped`. These
+    // events mean that data is missing on this device, so the chat prints their raw reason instead.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
     // A proposal for a new owner is not printed here, because `RoleCommands` prints a more detailed notice of it.
@@ -353,7 +354,10 @@ class ChatSession {
     this.#print(news, `${styled(this.#terminal.output, 'bold', printable(name))}${change}`);
   }
 
-  /** Prints a message's time after a long pause, so that the user does not take an old message for a current one. */
+  /**
+   * Prints a message's time if it is far from the previous message's, or from the present for the first message, so
+   * that the user does not take an old message for a current one.
+   */
   #printTime(at: number): void {
     const lastMs = Math.min(this.#lastMs, Date.now());
     this.#lastMs = at;
@@ -397,7 +401,8 @@ class ChatSession {
 
 /**
  * Builds the text of the chat command `/invite … direct` for these options. `direct` makes an invite that only this
- * node can honour, not any member of the group.
+ * node can honour, not any member of the group. The chat suggests it for a friend whose release is too old for the
+ * usual invite.
  */
 function directInvite({ people, befriend }: ChatInvite): string {
   return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;

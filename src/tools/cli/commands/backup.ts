@@ -83,7 +83,10 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
     });
 }
 
-/** Summarises the groups and friends of a newly linked or restored device, and names the next command. */
+/**
+ * Summarises the groups and friends of a newly linked or restored device, and tells the user the command that starts
+ * its node.
+ */
 export function newDeviceText({ name, groups, pals }: HearsayNode, dir: string): string {
   return `You are ${name} here, too, with ${count(groups.length, 'group')} and ${count(pals.people().length, 'friend')}. Run \`${startCommandFor(dir)}\` to go on.`;
 }

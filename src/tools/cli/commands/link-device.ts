@@ -90,8 +90,8 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
 }
 
 /**
- * Shows the invite link for a new device, or asks the user to confirm that device's code. Yields `true` once a device
- * is admitted.
+ * Shows the invite link for a new device, or asks the user whether that device shows the same confirmation code as this
+ * one. Yields `true` once a device is admitted.
  */
 async function* onLinkUpdate(
   update: DeviceLinkUpdate,

@@ -112,7 +112,8 @@ class UpSession {
     this.#report.nameOf = (peer) => friendName(node.pals, peer);
     node.events$.subscribe((event) => {
       this.#report.event(event);
-      // Make bootstrap peers pals, so that they get messages whichever neighbours the overlay picks.
+      // Add the peers at the addresses of `--connect` as pals, so that they get messages whichever neighbours the
+      // overlay picks.
       if (event.type === 'bootstrapped')
         node.pals.meet(event.peer, [CONNECT_LIST]).catch((error: Error) => this.#report.warn(error.message));
     });
@@ -173,7 +174,8 @@ class UpSession {
     const apply = async (next: UpSettings): Promise<void> => {
       const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
       const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
-      // Add the new addresses before dropping the previous ones, so that the link to an address in both lists stays up.
+      // Register the new addresses to stay connected to before dropping the previous ones, so that the link to an
+      // address in both lists stays up.
       const before = disconnect;
       disconnect = this.#dialling.contact(addresses);
       before();

@@ -60,7 +60,10 @@ export class DeliveryLog {
     }
   }
 
-  /** Lists the deliveries of the matching messages, by increasing delay. */
+  /**
+   * Lists the deliveries of a message, by increasing delay.
+   * @param message the message's data, or a predicate on the data, which may select several messages
+   */
   of(message: unknown): readonly MessageDelivery[] {
     const isMeant =
       typeof message === 'function'
@@ -71,9 +74,10 @@ export class DeliveryLog {
   }
 
   /**
-   * Starts tracking a message, unless it is tracked already. Its publication alone is no reliable start: with proxy
-   * passing a proxy publishes it a second time, and a message that an app sends only to a new subscriber is never
-   * published. So the first publication or receipt at any node counts.
+   * Notes that a message was sent now, unless it is known already. Its delays are measured from this time. The first
+   * publication or receipt at any node counts as the sending. Publications alone would mislead: with proxy passing a
+   * proxy publishes the message a second time, and a message that an app sends only to a new subscriber is never
+   * published.
    */
   #sent(id: string, data: unknown, hops?: number): TrackedMessage {
     const tracked = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, deliveries: [] };

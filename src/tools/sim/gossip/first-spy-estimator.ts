@@ -10,17 +10,17 @@ import type { SimulatedRumor } from './simulated-rumor.ts';
 
 export interface Adversary {
   readonly spies: ReadonlySet<NodeIndex>;
-  /** The whole topology, which the adversary knows. */
+  /** All links of the network. The colluding nodes that try to identify authors know them. */
   readonly links: FriendGraph;
   /**
-   * True with `pass: 'stem'`, where an author always hands a rumor to a proxy. The adversary then suspects the
-   * neighbours of the node that began the flood, instead of that node.
+   * True with `pass: 'stem'`, where an author always hands a rumor to a proxy. The colluding nodes that try to identify
+   * the author then suspect the neighbours of the node that began the flood, instead of that node.
    */
   readonly stems: boolean;
 }
 
 export interface Quality {
-  /** Share of the rumors whose author the adversary guessed correctly. */
+  /** Share of the rumors whose author the colluding nodes (spies) guessed correctly. */
   readonly recall: number;
   /**
    * Precision as in Dandelion++: the mean of a score over all rumors. Rumors are judged in rounds, within which each
@@ -31,11 +31,11 @@ export interface Quality {
 }
 
 /**
- * Lists a rumor's possible authors, all equally likely, by the strongest estimator. If a spy was on the stem (the
- * random walk before the flood), the suspect is the node that passed the rumor to the first spy. Otherwise it is the
- * node that began the flood, which hop counts and the topology reveal. If authors always hand their rumors to a proxy
- * (`stems`), that node's neighbours are the suspects instead. A rumor that reached no spy and was never flooded has no
- * suspects.
+ * Lists the nodes, all equally likely, that colluding nodes (spies) who know the topology suspect of having written a
+ * rumor. If a spy was on the stem (the random walk before the flood), the suspect is the node that passed the rumor to
+ * the first spy. Otherwise it is the node that began the flood, which hop counts and the topology reveal. If authors
+ * always hand their rumors to a proxy (`stems`), that node's neighbours are the suspects instead. A rumor that reached
+ * no spy and was never flooded has no suspects.
  */
 export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversary): readonly NodeIndex[] {
   const spied = rumor.stem.find(({ to }) => spies.has(to));
@@ -45,20 +45,27 @@ export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversa
   return stems ? (links[publisher] ?? []) : [publisher];
 }
 
-/** Lists a rumor's possible authors as {@link suspects} does, but without the spies, who know that they wrote none. */
+/**
+ * Lists the nodes that the colluding nodes (spies) suspect of having written a rumor. Unlike {@link suspects}, it
+ * leaves out the spies themselves, who know that they wrote none.
+ */
 export function honestSuspects(rumor: SimulatedRumor, adversary: Adversary): readonly NodeIndex[] {
   return suspects(rumor, adversary).filter((node) => !adversary.spies.has(node));
 }
 
-/** The timing estimator: guesses that a rumor's author is the node from which any spy first received the rumor. */
+/**
+ * The timing estimator: guesses that a rumor's author is the node from which any of the colluding nodes (spies) first
+ * received the rumor.
+ */
 export function firstSuspect({ firstSpied }: SimulatedRumor): readonly NodeIndex[] {
   return firstSpied === undefined ? [] : [firstSpied.from];
 }
 
 /**
- * Measures an estimator's recall and precision. It guesses each rumor's author at random among the candidates that
- * `suspectsOf` lists.
- * @param round the number of rumors per round, each by another author. Precision counts the guesses within a round.
+ * Measures the recall and precision of a method of guessing the authors of rumors. Each author is guessed at random
+ * among the candidates that `suspectsOf` lists.
+ * @param round the rumors come in rounds of this many, each by another author. A correct guess adds less to the
+ *   precision if other rumors of its round were attributed to the same node.
  */
 export function qualityOf(
   rumors: readonly SimulatedRumor[],
@@ -83,8 +90,8 @@ export function qualityOf(
 }
 
 /**
- * Among the rumors that passed a spy on their random walk before the flood (the stem), the share that the first spy
- * received directly from the author.
+ * Among the rumors that passed a colluding node (a spy) on their random walk before the flood (the stem), the share
+ * that the first spy received directly from the author.
  */
 export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: ReadonlySet<NodeIndex>): number {
   const steps = rumors.flatMap(({ origin, stem }) =>
@@ -97,8 +104,8 @@ export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: Re
 }
 
 /**
- * Guesses the common author of several rumors by vote. Each rumor has one vote, split evenly among its possible authors
- * that are not spies. Ties are broken at random.
+ * Guesses the common author of several rumors by vote. Each rumor has one vote, split evenly among its possible
+ * authors. The colluding nodes (spies) that make the guess are never among those. Ties are broken at random.
  */
 export function mostSuspected(
   rumors: readonly SimulatedRumor[],
@@ -111,7 +118,8 @@ export function mostSuspected(
     for (const node of all) votes.set(node, (votes.get(node) ?? 0) + 1 / all.length);
   }
   const most = Math.max(...votes.values());
-  // Compare with a tolerance, because the votes are floating-point sums.
+  // Finds the suspected authors with the highest score. Scores are sums of fractions, so they are compared with a
+  // tolerance.
   return oneOf(
     [...votes].filter(([, sum]) => sum > most - 1e-9).map(([node]) => node),
     random,

@@ -171,7 +171,10 @@ export function readEdgeList(text: string): FriendGraph {
   return lists(friends);
 }
 
-/** @returns the names in a line; none if their boundaries are ambiguous */
+/**
+ * Splits one line of an edge-list file into node names.
+ * @returns no names if it is ambiguous where one ends and the next begins
+ */
 function namesIn(line: string): readonly string[] {
   const numbers = TWO_NUMBERS.exec(line);
   if (numbers !== null) return numbers.slice(1);

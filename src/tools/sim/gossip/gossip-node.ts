@@ -33,7 +33,7 @@ export interface GossipEnvironment {
   /** Runs `arrive` after the link's latency, unless either node is offline or goes offline meanwhile. */
   send(from: GossipNode, to: GossipNode, arrive: () => void): void;
   onFrame(from: NodeIndex, to: NodeIndex, bytes: number): void;
-  /** Adds a node's event to the trace hash. */
+  /** Adds a node's event to the hash over all events of the simulation, which shows whether two runs were identical. */
   note(person: GossipNode, what: string): void;
 }
 

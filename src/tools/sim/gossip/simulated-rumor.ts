@@ -48,8 +48,8 @@ export class SimulatedRumor {
   }
 
   /**
-   * Records a node that sends this rumor as one that began a flood of it, if `hops` is the rumor's full hop count. A
-   * node that only forwards the rumor sends it with fewer hops.
+   * Call this when a node sends this rumor. If `hops` is the rumor's full hop count, the node began a flood, and is
+   * added to the rumor's publishers. A node that only forwards the rumor sends it with fewer hops.
    */
   recordPublisher(node: NodeIndex, hops: number): void {
     if (hops === this.hops && !this.publishers.includes(node)) this.publishers.push(node);

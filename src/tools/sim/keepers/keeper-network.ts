@@ -156,7 +156,10 @@ export class SimulatedClient {
     this.restart();
   }
 
-  /** Restarts the client from its persisted cursors. Call it while the member is offline. */
+  /**
+   * Restarts the member's keeper client, which retains only how far it has read each of the keepers' chains. Call it
+   * while the member is offline.
+   */
   restart(): void {
     this.#links.clear();
     this.#followed.clear();

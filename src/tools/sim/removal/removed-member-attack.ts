@@ -16,7 +16,10 @@ import { garbage, SimulatedKeeper, syncAll, SimulatedMember } from './simulated-
 export interface RemovalFigures {
   /** Messages that the removed member reads, although their authors knew of the removal. */
   readonly read: number;
-  /** Deliveries to the remaining members that the keeper fails to make, out of `expected`. */
+  /**
+   * Deliveries (one message to one remaining member) that the keeper fails to make. `expected` is the number of
+   * deliveries that it should make.
+   */
   readonly lost: number;
   readonly expected: number;
   /**

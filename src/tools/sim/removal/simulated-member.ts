@@ -57,7 +57,10 @@ export class SimulatedMember {
   readonly #newSecret: () => Uint8Array;
   readonly #saved = new Map<string, unknown>();
   readonly #requests: KeeperRequest[] = [];
-  /** The unicasts to neighbours that {@link syncAll} has yet to deliver. */
+  /**
+   * The unicasts that this member has sent to its neighbours. They wait here until {@link syncAll} connects the members
+   * and delivers them.
+   */
   readonly told: EventOutcome['unicasts'][number][] = [];
   /** The ids of the stores that this member knows to exist at the keeper, which has one store for each group key. */
   readonly storeIds: Set<string> = new Set<string>();

@@ -27,13 +27,13 @@ import type { Topology } from './gossip-setup.ts';
 export interface PassFigures {
   /**
    * Share of the rumors whose author is identified by spies (colluding nodes) who know the topology and see one rumor
-   * at a time. gossip/first-spy-estimator.ts defines `recall` and `precision`.
+   * at a time. `precision`, as in Dandelion++, is lower if the spies also blame that author for the rumors of others.
    */
   readonly recall: number;
   readonly precision: number;
   /**
-   * Share of the rumors whose author the colluding nodes (spies) identify if they rule out each other as authors.
-   * `sharperPrecision` is the precision of those guesses.
+   * Share of the rumors whose author the colluding nodes (spies) identify if they leave each other out of their lists
+   * of suspects. `sharperPrecision` is the precision of those guesses.
    */
   readonly sharperRecall: number;
   readonly sharperPrecision: number;
@@ -81,7 +81,10 @@ export interface PassFigures {
  * docs/concepts/proxy-passing.md).
  */
 const DEFAULT_HOPS = 10;
-/** The interval between two rumors. `LINKED_APART_MS` applies to a series of rumors by the same author. */
+/**
+ * The interval between two published rumors. The shorter `LINKED_APART_MS` is the interval within a series of rumors by
+ * the same author.
+ */
 const APART_MS = 10_000;
 const LINKED_APART_MS = 1_000;
 /**
@@ -89,7 +92,10 @@ const LINKED_APART_MS = 1_000;
  * passed a rumor to a proxy floods the rumor itself.
  */
 const SETTLE_MS = 240_000;
-/** The most rumors per batch. The simulated network frees its rumor records after each batch, to bound memory. */
+/**
+ * The most rumors that are published before the simulation waits for them to spread, and frees their records, which
+ * bounds memory.
+ */
 const BATCH = 1_000;
 /**
  * The most authors sampled to measure how often a series of rumors reveals its author. With this sample size, a
@@ -222,7 +228,7 @@ const PASS: Readonly<Record<ScenarioOptions['pass'], GossipConfig['pass']>> = {
 };
 
 /**
- * Lists the author of each rumor to publish: every node of `people` once per round, until there are at least `messages`
+ * Lists the author of each rumor to publish: the whole list `people`, repeated until there are at least `messages`
  * rumors.
  */
 function roundsOf(people: readonly NodeIndex[], messages: number): NodeIndex[] {

@@ -14,7 +14,7 @@ import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 export interface ReachFigures {
   /** Share of the nodes within `hops` links of the author that received the rumor. */
   readonly ballShareReached: number;
-  /** Share of all nodes but the author that received the rumor. */
+  /** Share of the nodes that received the rumor, out of all nodes except its author. */
   readonly nodesShareReached: number;
   /** Copies of a rumor that were sent with the payload, per node within `hops` of the author. */
   readonly payloadCopiesPerNode: number;

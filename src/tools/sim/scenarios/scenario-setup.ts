@@ -66,12 +66,14 @@ export interface ScenarioOptions {
   readonly hops?: number | undefined;
   /**
    * For the scenario `reach`: the rule for forwarding. With `farthest`, a node forwards a rumor again if a later copy
-   * has more hops left, as hearsay does. `reference` follows the rules of Urbit's library.
+   * has more hops left, as hearsay does. With `reference`, it forwards only the first copy, as Urbit's `/lib/gossip`
+   * does.
    */
   readonly relay: 'farthest' | 'reference';
   /**
-   * Scenario `pass`: the value of `pass` in every node's gossip config, where `coin` means `true` and `off` means
-   * `false`. `reference` follows the rules of Urbit's library instead.
+   * For the scenario `pass`: the kind of proxy passing that all nodes use. With `coin` (`pass: true`), each node tosses
+   * a coin to either pass a rumor on or publish it. With `stem`, an author always passes it to a proxy. `off` turns
+   * proxy passing off, and `reference` follows the rules of Urbit's `/lib/gossip`.
    */
   readonly pass: 'coin' | 'stem' | 'off' | 'reference';
   /** For the scenario `pass`: the share of the nodes that collude to identify the authors of rumors. */

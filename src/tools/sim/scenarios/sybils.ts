@@ -16,7 +16,9 @@ export interface SybilsFigures {
   readonly reachFirst: number;
   /** Share of the honest nodes that a message reaches in the last minute of the run. */
   readonly reachLast: number;
-  /** Minutes until messages reach 99 % of the honest nodes; `null`: never. */
+  /**
+   * Minutes from when the attackers stop forwarding until messages again reach 99 % of the honest nodes; `null`: never.
+   */
   readonly minutesToHeal: number | null;
   /** Share of attackers among the neighbours of honest nodes, at the end. */
   readonly attackerShareOfActive: number;
