@@ -263,7 +263,10 @@ export type WrapperEffect =
       readonly isDiscreet: boolean;
       readonly isPublic: boolean;
     }
-  /** Emits on the app's `published$`, `received$`, `relayed$`, `config$` or `events$`. */
+  /**
+   * A wrapper's notification for the app, such as that a rumor was published or received. The node emits it on the
+   * matching stream of the app's handle: `published$`, `received$`, `relayed$`, `config$` or `events$`.
+   */
   | { readonly type: 'report'; readonly report: Report };
 
 /** Publishes a rumor to all subscribers of this agent's rumors. */
@@ -427,7 +430,8 @@ export interface Agent {
   /** Called at the very first start under this name in this directory. */
   readonly onInit?: (bowl: Bowl) => Effects;
   /**
-   * Called at every later start. Saved values and timers survive a restart, but subscriptions do not: renew them here.
+   * Called at every start of the agent but the very first, which calls `onInit`. Saved values and timers survive a
+   * restart, but subscriptions do not: renew them here.
    */
   readonly onLoad?: (bowl: Bowl) => Effects;
   /**
@@ -462,7 +466,9 @@ export interface Agent {
    * @returns the decoded rumor, or the reason why the bytes are not a rumor
    */
   readonly readRumor?: (rumor: RawRumor, bowl: Bowl) => ReadRumor | string;
-  /** For wrappers that gossip: handles a rumor that `readRumor` has decoded. */
+  /**
+   * For wrappers that gossip: handles an incoming rumor, after the wrapper's handler `readRumor` has decoded its bytes.
+   */
   readonly onRumor?: (rumor: ReadRumor, bowl: Bowl) => Effects;
   /**
    * For wrappers that gossip. With `keepsRumors: false`, rumors only reach peers that are connected now, and leave
@@ -472,8 +478,9 @@ export interface Agent {
   readonly keepsRumors?: boolean;
   /**
    * For wrappers that gossip. With `true`, the node uses lazy push for forwarded rumors of any size: it offers their
-   * ids, and sends the body on request. This suits apps whose users mostly receive from the author: a duplicate then
-   * costs 24 bytes, but each hop takes one more round trip.
+   * ids, and sends the body on request. This suits apps in which most nodes get each rumor straight from its author, so
+   * that forwarded copies are mostly duplicates: a duplicate then costs 24 bytes, but each hop takes one more round
+   * trip.
    * @defaultValue false: only rumors of at least `limits.offerFromBytes` are offered
    */
   readonly offersRumors?: boolean;

@@ -103,7 +103,7 @@ export const DEFAULT_LIMITS: Limits = Object.freeze({
 });
 
 const FIXED_LIMITS = {
-  /** Disconnected pals that are redialled at the full rate. With more of them, each is dialled less often. */
+  /** With more disconnected pals than this, the longest wait between two dials of each pal grows in proportion. */
   maxMissingPals: 128,
   /**
    * Messages of unknown types (marks) that one agent saves until an upgrade of the app can read them. The oldest are
@@ -154,9 +154,12 @@ const FIXED_LIMITS = {
   maxHalfOpenPerPrefix: 8,
   /** How long a handshake may take. */
   handshakeTimeoutMs: 5_000,
-  /** Unsent bytes at which a link counts as stalled: at least four times `maxBufferedBytes`. */
+  /**
+   * A link is closed if it buffers more unsent bytes than this for `stalledMs`. It is at least four times
+   * `maxBufferedBytes`, the level at which backpressure begins.
+   */
   maxStalledBytes: 4_194_304,
-  /** How long a link may stay stalled before it is closed. */
+  /** How long a link may buffer too many unsent bytes (more than `maxStalledBytes`) before it is closed. */
   stalledMs: 10_000,
   /**
    * Idle time after which a peer is pinged (our choice: home routers begin to forget an idle connection after 30 s, and
@@ -170,7 +173,10 @@ const FIXED_LIMITS = {
   directAfterMs: 1_000,
   /** Relay reservations that this node grants to friends. */
   maxCarried: 16,
-  /** Relay reservations that this node grants with `relay: 'anybody'`. Friends have priority. */
+  /**
+   * Relay reservations that this node grants if it also relays for strangers (`relay: 'anybody'`). Friends have
+   * priority.
+   */
   maxCarriedStrangers: 256,
   /** Links that this node relays at once. At the limit, it closes one link of the address range with the most links. */
   maxCalls: 64,

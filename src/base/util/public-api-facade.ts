@@ -5,7 +5,8 @@ const facades = new WeakMap<object, object>();
 const implementations = new WeakMap<object, object>();
 
 /**
- * Returns the facade of `implementation`, which is the same object at each call.
+ * Returns a facade for apps: an object that exposes only the public members of `implementation`. Each call for one
+ * implementation returns the same facade.
  * @param names the names of the members to expose. The compiler checks that they are all members of `Type`
  */
 export function facadeOf<Type extends object>(implementation: Type, names: Readonly<Record<keyof Type, true>>): Type {
@@ -26,14 +27,20 @@ export function facadeOf<Type extends object>(implementation: Type, names: Reado
   return facade;
 }
 
-/** Returns another facade of the same implementation, with `members` overridden. */
+/**
+ * Copies a facade, which is an object that exposes only the public members of an internal object. The copy stands for
+ * the same internal object, and has the given `members` in place of the original ones.
+ */
 export function variantOf<Type extends object>(facade: Type, members: Partial<Type>): Type {
   const variant = Object.defineProperties({}, Object.getOwnPropertyDescriptors(facade)) as Type;
   implementations.set(variant, implementationOf(facade));
   return Object.assign(variant, members);
 }
 
-/** Returns the implementation behind a facade, or the object itself if it is not a facade. */
+/**
+ * Takes a facade, which is an object that exposes only the public members of an internal object, and returns that
+ * internal object. Any other object is returned as it is.
+ */
 export function implementationOf(facade: object): object {
   return implementations.get(facade) ?? facade;
 }

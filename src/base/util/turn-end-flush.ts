@@ -5,17 +5,20 @@
  */
 import { nextTurn } from '#platform';
 
-/** Counts the calls of {@link takeTurn}. */
+/** How many callbacks {@link takeTurn} has scheduled so far. The count gives each callback its sequence number. */
 let taken = 0;
 /**
- * Identifies the last piece of work of the current event-loop turn, after which links are flushed. Agent hosts schedule
- * their work by calling {@link takeTurn}, and this is the sequence number of one such call. A turn may run the work of
- * several calls, since each node in this process has its own host.
+ * The sequence number of the last scheduled callback that runs in the current event-loop turn. Links send their
+ * buffered messages once it has run. A turn may run several callbacks, since each node in this process schedules the
+ * work of its own agents.
  */
 let last = 0;
 /** The callbacks that wait for the end of the current turn. `undefined` between turns. */
 let waiting: (() => void)[] | undefined;
-/** True if the callbacks that wait for the end of the current event-loop turn are to wait for one more turn. */
+/**
+ * True if links are to send their buffered messages at the end of the next event-loop turn instead of the current one,
+ * so that the messages of both turns leave together.
+ */
 let isPostponed = false;
 
 /**
