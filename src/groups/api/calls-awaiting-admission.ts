@@ -64,12 +64,18 @@ export class CallsAwaitingAdmission<T> {
     return this.stage$.value === 'switching';
   }
 
-  /** Whether this device is still joining the group, so that a call such as `send` has to wait for {@link admitted}. */
+  /**
+   * Whether this device is still joining the group, so that a call such as `send` has to wait until this device is a
+   * member.
+   */
   get isPending(): boolean {
     return this.stage$.value !== 'ready' || !this.#reported.isKnown;
   }
 
-  /** Resolves once the handle is in one of the given stages, or when the group closes. */
+  /**
+   * Resolves when the group closes, or once the handle is in one of the given stages: `switching` while its I/O adapter
+   * is replaced, `joining` until this device is a member, and otherwise `ready`.
+   */
   async reached(...stages: readonly Stage[]): Promise<void> {
     if (!stages.includes(this.stage$.value))
       await firstValueFrom(this.stage$.pipe(filter((stage) => stages.includes(stage))), { defaultValue: undefined });
@@ -108,8 +114,8 @@ export class CallsAwaitingAdmission<T> {
   }
 
   /**
-   * Sends the pending messages, which the user wrote in a private group that this group has replaced, once this device
-   * is up to date. After a failure, the next tick retries.
+   * Sends the pending messages, which the user wrote in a private group that this group has replaced. Does nothing
+   * until this device is a member, and has caught up with its neighbours. After a failure, the next tick retries.
    */
   async sendPending(): Promise<void> {
     const [group, view] = [this.#group, this.#view];

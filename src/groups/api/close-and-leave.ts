@@ -31,7 +31,10 @@ export interface ClosingHost {
 
 type Port = Pick<HandlePort, 'our' | 'closes' | 'left' | 'moves'>;
 
-/** Aborts a `leave` that has to follow an upgrade first, since a group that is being left does not upgrade. */
+/**
+ * Thrown to abort a `leave` when it turns out that the other members have moved to a newer protocol version. No upgrade
+ * runs during a `leave`, so this device aborts, upgrades, and then leaves again.
+ */
 class UpgradeDue extends Error {}
 
 export class Closing {

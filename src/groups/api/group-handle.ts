@@ -71,9 +71,9 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   /** When the group was opened or last upgraded on this device. @internal */
   openedMs = 0;
-  /** @internal */
+  /** The user's read marks and mutes in this group. @internal */
   readonly personal: PersonalStore<T>;
-  /** @internal */
+  /** Downloads, uploads and deletes the files that are attached to the group's messages. @internal */
   readonly files: AttachmentLifecycle;
   /**
    * The resources that must save their changes before the group closes, by name: open Yjs documents, and the group's
@@ -87,9 +87,9 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly people$: Observable<readonly Person[]>;
   readonly keepers$: Observable<readonly Keeper[]> = this.#keepers$.asObservable();
   readonly events$: Observable<GroupEvent> = defer(() => concat(from(this.#bufferedEvents.splice(0)), this.#events));
-  /** @internal */
+  /** The ephemeral messages that members send for `hearsay/yjs`, such as cursor positions. @internal */
   readonly ephemeral$: Observable<EphemeralMessage>;
-  /** @internal */
+  /** The member devices that are online. @internal */
   readonly online$: Observable<ReadonlySet<PeerId>>;
   /**
    * The core's updates, for the apps that run in the group. The stream continues when an upgrade or a merge replaces
@@ -121,11 +121,11 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly upgrade: Group['upgrade'] = () => this.#call((calls) => calls.upgrade());
   readonly leave: Group['leave'] = (options) => this.#closing.leave(options);
   readonly close: Group['close'] = () => this.#closing.close();
-  /** @internal */
+  /** Sends a message like the public `send`, but validates it by the schema in the first argument. @internal */
   readonly sendAs: Sending<T>['send'] = (...given) => this.#sending.send(...given);
-  /** @internal */
+  /** Edits a message like the public `edit`, but validates the data by the schema in the first argument. @internal */
   readonly editAs: Sending<T>['edit'] = (...given) => this.#sending.edit(...given);
-  /** @internal */
+  /** Appends an entry to this device's message log, and resolves once it is on disk. @internal */
   readonly append: Sending<T>['append'] = (...given) => this.#sending.append(...given);
 
   constructor(name: string, port: HandlePort) {
@@ -199,12 +199,12 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.protocol.roles?.proposalsOf(this.#shell.members) ?? NO_PROPOSALS;
   }
 
-  /** @internal */
+  /** Whether this device's user has the role `reader`, and so may not write to the group. @internal */
   get isReader(): boolean {
     return this.#shell.members.roles?.roleOf(this.#port.our) === 'reader';
   }
 
-  /** @internal */
+  /** Returns the object that removes members and leaves the group. Its code loads on demand. @internal */
   async departures(): Promise<RemoveAndLeaveOperations> {
     const code = rareCalls ?? (await loadRareCalls());
     return (this.#departures ??= new code.RemoveAndLeaveOperations(this, this.#port));
@@ -256,7 +256,7 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return protocolOf(this.#shell);
   }
 
-  /** @internal */
+  /** Runs `run` on the group's core as one event, and resolves once its changes are on disk. @internal */
   async command(run: (core: GroupCore) => void, isBatched?: boolean): Promise<void> {
     if (this.#joining.isSwitching) await this.#joining.reached('joining', 'ready');
     try {
@@ -277,12 +277,12 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return refusalOf(reason, this.name, { ...rareCalls?.CHANGE_REFUSALS, ...this.protocol.roles?.REFUSALS });
   }
 
-  /** @internal */
+  /** The values that are saved for this group on this device, under keys with this prefix. @internal */
   saved(prefix: string): Readonly<Record<string, unknown>> {
     return this.#shell.saved(prefix);
   }
 
-  /** @internal */
+  /** Emits an event on the app's `events$`, or buffers it while that stream has no subscriber. @internal */
   warn(event: GroupEvent): void {
     if (this.#events.observed) this.#events.next(event);
     else if (this.#bufferedEvents.push(event) > MAX_BUFFERED_EVENTS) this.#bufferedEvents.shift();
@@ -293,19 +293,19 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return merge(after(this.#port.clock, delayMs), this.#joining.stage$.pipe(ignoreElements(), endWith(undefined)));
   }
 
-  /** @internal */
+  /** Resolves once the group's core has every replica that the app has added with `group.share`. @internal */
   whenShared(): Promise<void> {
     return this.#sharing.whenShared();
   }
 
-  /** @internal */
+  /** Resolves once anti-entropy has fetched all that the neighbours have, or after `withinMs`. @internal */
   async caughtUp(withinMs: number): Promise<void> {
     const { people, sync$ } = this.#reported;
     if (people.flatMap(({ inside }) => inside).length === 1) return;
     await firstValueFrom(merge(sync$.pipe(filter(({ isCaughtUp }) => isCaughtUp)), this.after(withinMs)));
   }
 
-  /** @internal */
+  /** Whether a member's device that runs release 8aa7245 is online. @internal */
   get hasLegacyMemberOnline(): boolean {
     return this.#heartbeats.presence.hasLegacy(this.#port.clock.now());
   }
@@ -351,12 +351,12 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#joining.joined(withinMs, isRead);
   }
 
-  /** Whether this device is still joining the group, so that a write has to wait for {@link admitted}. @internal */
+  /** Whether this device is still joining the group, so that a write has to wait until it is a member. @internal */
   get isJoining(): boolean {
     return this.#joining.isPending;
   }
 
-  /** @internal */
+  /** Resolves once this device knows that it was admitted to the group. Rejects after a timeout. @internal */
   admitted(): Promise<void> {
     return this.#joining.admitted();
   }

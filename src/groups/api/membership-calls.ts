@@ -65,8 +65,8 @@ export class MembershipCalls {
 
   async uninvite(link?: string): Promise<void> {
     const group = this.#group;
-    // The user's other devices may have made invite links that this device has to learn of before it can revoke them.
-    // It may not even know of such a device, if that was restored from a backup.
+    // Before revoking all invite links, catch up with the online members, to learn of the links that the user's other
+    // devices have made. Do so even if no other device is known, since one may have been restored from a backup.
     if (link === undefined) await (await group.departures()).unheard(() => [], true);
     await this.#port.invites.revoke(link, { group: group.name });
   }

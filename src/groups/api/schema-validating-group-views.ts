@@ -48,7 +48,7 @@ export class SchemaValidatingGroupViews {
    * Returns a facade of the group: a `Group` object whose `send` and `edit` validate by the given schema. Without a
    * schema, it returns the same facade as last time.
    * @param writer the group's handle, which does the sending
-   * @param first the handle's default facade, which is used for the first schema
+   * @param first the `Group` object that the handle already has. The first schema uses it instead of a new one
    */
   for(writer: Writer, first: Group, schema: Schema | undefined): Group {
     if (schema === undefined) return this.#latest ?? first;
@@ -111,8 +111,9 @@ function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCo
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()
         : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
-    // Note whether the schema contains functions. A field's default value counts as one, since it may be computed anew
-    // at each access. For the same reason it is left out of the serialised structure by which schemas are compared.
+    // Note whether the schema contains functions, since two such schemas can look equal and yet behave differently. A
+    // field's default value counts as one, since it may be computed anew at each access. For the same reason it is left
+    // out of the serialised structure by which schemas are compared.
     hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
     if (key === 'defaultValue') return 0;
     if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);

@@ -38,7 +38,7 @@ export class Sending<T> {
 
   /**
    * Validates the app's data and sends them as a message, for the public `Group.send`.
-   * @param schema the caller's schema. By default, the one that validates the group's history
+   * @param schema the caller's schema. By default, the one by which the group validates the messages that it shows
    */
   async send(schema: Schema | undefined, given: unknown, options?: SendOptions): Promise<void> {
     const [group, { our, clock }] = [this.#group, this.#port];

@@ -53,11 +53,11 @@ export interface UpdateDispatcherPort<T> {
 }
 
 export class UpdateDispatcher<T> {
-  /** The group's current I/O adapter. It is unset until the first {@link follow}. */
+  /** The group's current I/O adapter. It is unset until the dispatcher first subscribes to an adapter's updates. */
   shell!: GroupShell;
   /**
-   * The ephemeral messages from members that the handle only passes on, for `hearsay/yjs`: changes of documents, and
-   * cursors.
+   * The members' ephemeral messages for `hearsay/yjs`: changes of documents, and cursors. The group's handle does not
+   * interpret them.
    */
   readonly ephemeral$: Subject<EphemeralMessage> = new Subject<EphemeralMessage>();
   readonly #group: UpdateDispatcherHost<T>;
@@ -71,7 +71,10 @@ export class UpdateDispatcher<T> {
     this.#port = port;
   }
 
-  /** Subscribes to this shell in place of the previous one. Resolves after its snapshot and its first tick. */
+  /**
+   * Subscribes to the updates of this shell (the group's I/O adapter) in place of the previous one. Resolves once the
+   * first update, which has the group's whole state, is applied, and the group's periodic work has run once.
+   */
   async follow(shell: GroupShell): Promise<void> {
     const [group, { view, joining }] = [this.#group, this.#port];
     const { people$ } = this.#port.heartbeats.peopleList;
