@@ -14,9 +14,9 @@ export function updatesForFiles(
   { apps, members }: Pick<GroupShell, 'apps' | 'members'>,
 ): readonly GroupUpdate[] {
   if (update.type === 'all') {
-    // Collect the entries that apps have written to the group's log, except void ones. Blocks of entries that are still
-    // undecoded on disk are left out, too. That misses no file: a block stays undecoded only if none of its entries has
-    // an attachment.
+    // Collect the entries that apps have written to the group's log, except void ones. When a group opens, it skips
+    // decoding some saved blocks of entries, and those are left out here, too. That misses no file, because it skips
+    // only blocks in which no entry has an attachment.
     const lines = [...apps.log.lines.values()].map((line) =>
       line.filter((one) => !members.roles?.isVoid(one.author, one.number)),
     );

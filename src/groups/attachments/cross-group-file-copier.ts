@@ -35,9 +35,9 @@ export class CrossGroupFileCopier {
   }
 
   /**
-   * Copies a file from another of the node's groups into this one, provided that this device has sent it here. If no
-   * other group has the whole file, it resolves without a copy: a group whose messages name the file downloads it, and
-   * the copy follows later. Rejects if copying fails.
+   * Copies a file from another of the node's groups into this one, provided that this device has sent a message with
+   * that file in this group. If no other group has the whole file yet, it resolves without copying. Another group whose
+   * messages name the file then downloads it, and the file is copied after that download. Rejects if copying fails.
    */
   copy(file: string): Promise<void> {
     if (!this.#port.isSentHere(file)) return Promise.resolve();

@@ -74,7 +74,10 @@ export class FileGarbageCollector {
     this.#port = port;
   }
 
-  /** Call it when the file index has changed. */
+  /**
+   * Call it when the group's messages may name other files than before. It clears the cached list of messages that were
+   * taken back.
+   */
   changed(): void {
     this.#messages = undefined;
   }

@@ -29,7 +29,10 @@ export class FileIndex {
   /** The person who owns each device. */
   #people: ReadonlyMap<string, PeerId> = new Map();
   #unread: readonly Entry[] = [];
-  /** The ids of entries that were dropped before they were indexed. */
+  /**
+   * The index is built only at the first query. These are the ids of the entries that were removed from the message log
+   * before then, and that the index must therefore skip.
+   */
   readonly #gone = new Set<string>();
   /**
    * Maps the id of an indexed log entry to the id of the message that it is, edits or takes back. Only entries with
@@ -53,7 +56,8 @@ export class FileIndex {
    * Creates an empty index.
    * @param erasedFilesOf looks up the attachments, without file names, that were saved when an entry's content was
    *   erased
-   * @param isVoid whether a reader wrote the entry. Its files then matter only for deletion after a take-back
+   * @param isVoid whether the entry's author had the role `reader`, and so was not allowed to write it. Its files then
+   *   matter only for deletion after a take-back
    */
   constructor(
     erasedFilesOf: (id: string) => unknown = () => undefined,

@@ -9,8 +9,9 @@ import type { MessageFields } from '../messages/message-log.ts';
 import { DISCARDED_FILES } from '../core/saved-group.ts';
 
 /**
- * How many characters of an orphaned attachment's encryption key go into the database key that lists it for deletion. A
- * deleted database key can linger in the database's files, so it must not reveal the whole encryption key.
+ * When a merge of groups drops a message, each of its attachments is listed for deletion under a database key. That key
+ * includes this many characters of the attachment's encryption key. A deleted database key can linger in the database's
+ * files, so it must not reveal the whole encryption key.
  */
 const NAME_CHARACTERS = 8;
 

@@ -115,12 +115,13 @@ export class KeeperFiles {
   readonly #port: KeeperFilesPort;
   /**
    * The group's keepers that are reachable now, as the group's core has reported them. Their flag `hasAll` says only
-   * that a keeper has all messages and documents. This class takes files into account before it passes the list on.
+   * that a keeper has all messages and documents. Before the app gets the list, this class clears that flag for each
+   * keeper at which a file has yet to be uploaded, checked or deleted.
    */
   #keepers: readonly Keeper[] = [];
   /**
-   * The known state of each file at each keeper, by keeper and then by the file's content address and encryption key. A
-   * state is dropped when its keeper is unreachable, or its file is no longer tracked.
+   * Whether each keeper has each of the user's files, by keeper and then by the file's content address and encryption
+   * key. An entry is dropped when its keeper is unreachable, or its file is no longer among the user's recent files.
    */
   #verdicts = new Map<PeerId, Map<string, Verdict>>();
   /**
