@@ -1,7 +1,7 @@
 /**
- * Builds the components of a group's core from its saved values, and connects them. The resulting `CoreComponents`
- * object is also the port of `Neighbours`, `LocalAuthor` and `AppReplicas`, each of which declares the subset that it
- * uses.
+ * Builds the components of a group's core from its saved values, and connects them. The object that holds all
+ * components also serves three of them as their port (`Neighbours`, `LocalAuthor` and `AppReplicas`). Each of the three
+ * declares the subset that it uses.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';

@@ -77,8 +77,9 @@ export class GroupCore {
     this.roles?.review();
     if (this.membership.isIn) forks.act();
     neighbours.admit();
-    // Report the progress of anti-entropy to the group's handle, unless the event was refused. A refused event's
-    // effects are discarded, so the report would be lost, and yet be remembered as sent.
+    // Report the progress of anti-entropy to the group's handle, unless the core has rejected the current event, such
+    // as a forbidden command. A rejected event's effects are discarded, so the report would be lost, and yet be
+    // remembered as sent.
     if (event.outcome.refused === undefined) neighbours.report();
     kept.flush();
     this.roles?.voids.filter(event.outcome.updates);
@@ -301,7 +302,7 @@ export class GroupCore {
     if (isChanged || added.length > 0) sync.changed();
   }
 
-  /** The limits on stored messages that are in force. {@link makeRoom} lowers them. */
+  /** The current limits on stored messages. They are lowered when the messages of others exceed the disk quota. */
   get retention(): Retention {
     return this.#parts.kept.retention;
   }

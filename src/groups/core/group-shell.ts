@@ -295,7 +295,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.members;
   }
 
-  /** The log entries of the apps that run in the group. They may be ahead of the disk, as {@link members} may. */
+  /**
+   * The log entries of the apps that run in the group. They may include entries whose commit has not reached the disk
+   * yet.
+   */
   get apps(): AppEntryManager {
     return this.#core.apps;
   }
@@ -340,7 +343,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#values.saved.get(APP_VALUES + key);
   }
 
-  /** Emits a snapshot, and then each update. Fails when the group can no longer be read from disk. */
+  /**
+   * Emits the group's whole current state, and then each change of it. Fails when the group can no longer be read from
+   * disk.
+   */
   readonly updates$: Observable<GroupUpdate> = defer(() => merge(of(this.#core.snapshot), this.#updates));
 
   /** Runs the app's commands that are queued to share one commit, without waiting for more. */
@@ -438,7 +444,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
 
   // The callbacks below are called by the storage of the group's saved values.
 
-  /** Rebuilds the core from the values on disk, with the same neighbours. */
+  /**
+   * Called when a write has failed, and the group's saved values were read from disk again. Rebuilds the core from
+   * them, with the same neighbours.
+   */
   reloaded(): void {
     this.#restart(false);
   }
@@ -494,7 +503,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       hasBegun = true;
       const outcome = this.#core.during(this.#port.clock.now(), () => run(this.#core));
       if (outcome.refused !== undefined) {
-        // Nothing of a refused event is saved, so a core that the event has changed is rebuilt from the saved values.
+        // The core has rejected the event, such as a forbidden command, so nothing is saved. If the event had already
+        // changed the core's state in memory, rebuild the core from the saved values.
         if (this.#core.hasChanged) this.#restart(false);
         return [outcome.refused];
       }

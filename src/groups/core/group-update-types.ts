@@ -15,7 +15,9 @@ export interface KnownPerson {
   readonly devices: readonly PeerId[];
   /** The person's devices that are members now. */
   readonly inside: readonly PeerId[];
-  /** The devices that belonged to another person before. */
+  /**
+   * Those of this person's devices that were removed while they belonged to another person, and then admitted again.
+   */
   readonly reassigned?: readonly Member[];
 }
 
@@ -33,7 +35,9 @@ export type GroupUpdate =
   | ({
       readonly type: 'all';
       readonly entries: readonly Entry[];
-      /** The stored entries that `entries` omits because they are void. */
+      /**
+       * The stored entries that are void, because their author had the role `reader`. The field `entries` omits them.
+       */
       readonly voids: readonly Entry[];
       readonly people: readonly KnownPerson[];
       /** The values of the group's shared map, by key. */
@@ -46,8 +50,8 @@ export type GroupUpdate =
   | { readonly type: 'messages'; readonly entries: readonly Entry[] }
   | { readonly type: 'dropped'; readonly entries: readonly Entry[] }
   /**
-   * Messages or edits that arrived void, or have become void. The app must not see them, but a take-back has to find
-   * their files.
+   * Messages or edits that are void, because their author had the role `reader`, whether that was known on arrival or
+   * only later. The app must not see them, but their attached files must still be deleted if they are taken back.
    */
   | { readonly type: 'voids'; readonly entries: readonly Entry[] }
   /**

@@ -15,8 +15,8 @@ import type { MessageCodec } from '../messages/wire.ts';
 /** The key prefix of the values that the app and the handle save. */
 export const APP_VALUES = 'app/';
 /**
- * A key prefix below `APP_VALUES`, followed by the id of an erased entry. The value has the hashes and encryption keys
- * of the entry's attachments, until those files are deleted.
+ * A key prefix within the app's saved values, followed by the id of a log entry whose content was erased. The value has
+ * the hashes and encryption keys of the entry's attachments, until those files are deleted.
  */
 export const ERASED_FILES = 'erased-files/';
 /**
@@ -39,7 +39,10 @@ export const LAST_EPHEMERAL = 'passing';
 export const MAILBOX_SECRET = 'letters';
 /** The database key of the schedule for key rotation, which notes since when the group uses its current secrets. */
 export const KEY_ROTATION = 'renewal';
-/** The database key of a flag that is set once a stored message has a form that release 8aa7245 cannot read. */
+/**
+ * The database key of a flag that is set once the log has a message that release 8aa7245 cannot read. Anti-entropy then
+ * has to leave such messages out of its summaries for nodes of that release.
+ */
 export const HAS_EXTENDED = 'later';
 
 /**
@@ -136,7 +139,8 @@ export function restore(
 /**
  * Lists an author's entries by sequence number. A run is a sequence of consecutive entries that are saved as one
  * database value. Sorting the runs is cheaper than sorting the entries: 10,000 entries make only 40 runs.
- * @param closed the indexes of the blocks (full runs) that may stay undecoded
+ * @param closed the indexes of the blocks (runs of 256 entries) that need not be decoded when the group opens, because
+ *   they hold only app entries without attachments
  * @param upTo the sequence number of the author's last entry that counts
  */
 function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
