@@ -78,7 +78,10 @@ export class DeviceGroupReconciler implements OwnDevices {
   #reconciling: Promise<void> = Promise.resolve();
   #isDue = false;
   #isNew: boolean;
-  /** The number of consecutive reconciliations that have failed, or waited for another device. */
+  /**
+   * How many reconciliations with the device map in a row were incomplete, because they failed or left a step to
+   * another device of the user.
+   */
   #retries = 0;
   #cancelWait: () => void = () => undefined;
 
@@ -237,7 +240,10 @@ export class DeviceGroupReconciler implements OwnDevices {
     return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
   }
 
-  /** For a new device: resolves once it has the device map and all groups, or after a timeout for each. */
+  /**
+   * For a newly linked device: resolves once it has received the device map, and the history of each of the user's
+   * groups. Each of these waits ends after a timeout.
+   */
   async joined(): Promise<void> {
     await this.#handle.joined(HISTORY_MS);
     this.#isNew = false;
@@ -253,7 +259,7 @@ export class DeviceGroupReconciler implements OwnDevices {
 
   /**
    * Records in the device map that the given devices of the user are leaving a group. They then do not rejoin it
-   * automatically, and the user's remaining devices hide it.
+   * automatically, and the user's remaining devices keep its data, but no longer list it in `node.groups`.
    */
   async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
     const group = this.#port.directory.groups.get(name);
@@ -297,7 +303,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     return this.#reconciling;
   }
 
-  /** Stops the device group and the reconciliation. The group stays on disk. */
+  /** Closes the device group, and stops reconciling this device with the device map. The group stays on disk. */
   async close(): Promise<void> {
     this.#subscriptions.unsubscribe();
     this.#friends.close();
@@ -333,9 +339,9 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * The delay before a reconciliation is retried. The user's devices act one after another, one for each retry, so the
-   * delay is constant for as many retries as there are devices. Then it doubles: by then the cause must be a failure,
-   * such as a full disk.
+   * The delay before an incomplete reconciliation with the device map is retried. A device may be waiting for another
+   * of the user's devices to act first, for up to one retry per device, so the delay is constant for that many retries.
+   * After those the cause must be a failure, such as a full disk, and the delay doubles with each retry.
    */
   get #pauseMs(): number {
     return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);

@@ -99,8 +99,8 @@ export async function requestDeviceLink(
         resolve({ ...welcome, by: inviter });
       },
       rumors: () => undefined,
-      // A lost connection is no failure yet: the subscription is renewed if the other device reconnects before the
-      // timeout.
+      // Losing the connection to the device that made the invite link is no failure yet. This device goes on waiting
+      // for its answer, provided that it reconnects before the timeout.
       lost: () => void (cancelAbsence ??= clock.after(ABSENT_MS, gone)),
       kicked: gone,
     });

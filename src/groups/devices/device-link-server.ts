@@ -85,7 +85,8 @@ export class DeviceLinkServer {
       const isOurs = !isUsed(link) && (await link.confirm({ name, code } satisfies Newcomer));
       if (isOurs === true) answer = { type: 'welcome', welcome: await this.#port.admit(device, speaks) };
     } catch {
-      // A failure, in the app's `confirm` or in the admission, counts as a refusal.
+      // If asking the user (the app's `confirm` callback) or admitting the new device has failed, the device is
+      // refused.
     }
     link.requests.set(device, answer);
     this.#port.answer(path, answer);

@@ -26,8 +26,8 @@ export const PAL = 'pal/';
 export const ENDED = 'ended/';
 export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
 /**
- * The key prefix for a friend's devices that were added automatically. The value is the device whose friendship and
- * labels it inherited.
+ * The key prefix for each device that became a pal automatically, because a friend listed it as one of their own. The
+ * value is the id of that friend's known device, whose labels were copied to the new one.
  */
 export const VIA = 'via/';
 export const DEVICE = 'device/';
@@ -138,9 +138,9 @@ export class DeviceMap {
     try {
       await this.#group.command((core) => {
         // Write the entries to the device map. Only if the map accepts them, also save the local copy of the reconciled
-        // values, which is the base of the next three-way merge. If the map refuses, the whole event is refused, and
-        // must save nothing: a refused event that has saved something restarts the group's core, whose updates would
-        // trigger this write again at once.
+        // values, which is the base of the next three-way merge. If the map rejects them, as when it is full, this
+        // command fails. Had it saved something, the group's core would be rebuilt from disk to undo that, and the
+        // rebuilt core's updates would trigger this write again at once.
         if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {

@@ -6,7 +6,8 @@ import type { PeerId } from '../../base/ids.ts';
 
 export interface DeviceDifferences {
   /**
-   * The user's devices that were never in the group. One that was removed or left returns only if the user asks for it.
+   * The user's devices that were never in the group. A device that was removed or has left is not listed, since it is
+   * admitted again only at the user's request.
    */
   readonly missing: readonly PeerId[];
   /**

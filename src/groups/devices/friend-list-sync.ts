@@ -71,7 +71,7 @@ export class FriendListSync {
   /** The hash of the last device list that each friend was sent, and whether the friend accepted it. */
   readonly #sentLists = new Map<PeerId, { readonly hash: string; isTaken: boolean }>();
   #changes: Subscription | undefined;
-  /** The user's devices at the latest {@link reconcile}. */
+  /** The user's devices, as of the last time that the friends were reconciled with the device map. */
   #inside: readonly PeerId[] = [];
 
   constructor(port: FriendListSyncPort, map: DeviceMap, ours: () => OwnDeviceState) {
@@ -142,9 +142,9 @@ export class FriendListSync {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // The friend stays a friend, so the device map's tombstones that record the removal of this friend, or of a label
-    // that the friend keeps, have to be cleared. Collect them now, so that a tombstone that arrives during the write
-    // below stays in force.
+    // The device map has a tombstone for each friend or label that the user once dropped. This friend stays, so the
+    // tombstones for the friend and for the remaining labels must be cleared. Collect them before the `await` below, so
+    // that a tombstone that arrives during it stays in force.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -158,9 +158,10 @@ export class FriendListSync {
 
   /**
    * A tombstone is a record in the device map that the user dropped a friend or a label, and is stored under the id of
-   * one of the friend's devices. This returns the ids whose tombstones apply to the device `pal`: its own, and that of
-   * the device from which it inherited its labels. Its own id is left out while any device of the user runs release
-   * 9ff840f. That release cannot clear a tombstone, so the user could never add the friend or the label again there.
+   * one of the friend's devices. This returns the ids whose tombstones apply to the device `pal`: its own and, if it
+   * became a pal automatically, that of the friend's earlier device whose labels were copied to it. Its own id is left
+   * out while any device of the user runs release 9ff840f. That release cannot clear a tombstone, so the user could
+   * never add the friend or the label again there.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -169,8 +170,8 @@ export class FriendListSync {
   }
 
   /**
-   * Sets a friend's labels locally.
-   * @param before `undefined` for a peer who is no friend yet
+   * Sets a friend's labels in this device's friend graph, and adds the friend if necessary.
+   * @param before the current labels, or `undefined` for a peer who is no friend yet
    */
   async #label(pal: PeerId, before: Labels | undefined, next: Labels): Promise<void> {
     const { pals } = this.#port;
@@ -218,14 +219,14 @@ export class FriendListSync {
 
   /**
    * Sends a friend the signed list of the user's devices, unless the friend was sent the same list before. A friend
-   * whose release lacks the agent `hearsay/me` refuses the list.
+   * whose release is too old to support several devices refuses the list.
    */
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, topic } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
-    // Send nothing while the removal of a lost device of the user is still being written. Along with the device list,
-    // the friend is told from which groups the user's own devices remove the lost one, and that could still be wrong. A
-    // correction would come too late: a friend acts on a lost device only when it first learns of the loss.
+    // Send nothing while the removal of a lost device of the user is still being written to disk. The message also
+    // names the groups from which the user's remaining devices will remove the lost one, and those may not be known
+    // correctly yet. A later correction would be ignored: a friend acts on a lost device only when first told of it.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
     // A user with only one device has no need to send friends a device list, unless the user has revoked a backup.
@@ -259,8 +260,9 @@ function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): 
 
 /**
  * The writes to the device map for a peer that is no friend any more. If the user dropped the peer, the writes include
- * a tombstone, which also drops that friend's other devices that inherited their labels from the peer. If the friend
- * merely reported the peer as a lost device, there is no tombstone, so those other devices stay.
+ * a tombstone, which also drops the devices that became pals automatically because the peer listed them as its owner's
+ * other devices. If the friend merely reported the peer as a lost device, there is no tombstone, so those other devices
+ * stay.
  */
 function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };

@@ -63,7 +63,10 @@ const VISIT_MS = 5_000;
  */
 export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
 
-/** The most warnings remembered for each group to suppress repeats: as many as one reconciliation can report. */
+/**
+ * A group's latest warnings, such as that a lost device is still a member, are remembered so that they are not
+ * repeated. This is the limit for each group: as many as one reconciliation with the device map can report.
+ */
 const MAX_REPORTS = 4;
 
 const FAILURES = {
@@ -76,12 +79,14 @@ export class GroupListSync {
   readonly #map: DeviceMap;
   readonly #devices: DeviceGroupView;
   /**
-   * Ids of the groups that have been open at some time since the user's devices last changed. The reconciliation does
-   * not open these again, so a group that the app closes stays closed.
+   * Ids of the groups that have been open at some time since the user's devices last changed. Reconciling with the
+   * device map does not open these again, so a group that the app closes stays closed.
    */
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<DeviceGroup>();
-  /** The reasons of each group's latest warnings, which `reconcile` would otherwise repeat. */
+  /**
+   * The texts of each group's latest warnings, so that each reconciliation with the device map does not repeat them.
+   */
   readonly #lastReports = new WeakMap<DeviceGroup, Set<string>>();
   /** Ids of the groups that this device had at the last reconciliation. */
   #had: ReadonlySet<string> | undefined;
@@ -120,7 +125,10 @@ export class GroupListSync {
     return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
   }
 
-  /** Call it when the user's devices have changed. Every group is then checked, also one that the app has closed. */
+  /**
+   * Call it when the user's devices have changed. The next reconciliation then checks that each group has exactly those
+   * devices of the user, and for that also opens the groups that the app has closed.
+   */
   devicesChanged(): void {
     this.#wereOpen.clear();
   }
@@ -146,7 +154,8 @@ export class GroupListSync {
    */
   async admitTo(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
-    // If a device is still missing, the next `reconcile` admits it, or reports why it cannot.
+    // Failures are ignored: if a device is still not in the group, the next reconciliation with the device map admits
+    // it, or reports why it cannot.
     await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
   }
 
@@ -246,8 +255,8 @@ export class GroupListSync {
       const { person = our, replaces } = group;
       return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
     });
-    // Delete the entries of groups that all devices have left: an entry holds the group's secret, which must not
-    // outlive the user's last device in that group.
+    // Delete the device map's entries for groups that all of the user's devices have left: an entry holds the group's
+    // secret, which must not outlive the user's last device in that group.
     const over = [...entries].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
     const gone = [...this.#map.all(STATE).keys()]
       .map((key) => key.split('/'))
@@ -261,8 +270,8 @@ export class GroupListSync {
   }
 
   /**
-   * Hides the groups that the user left on another device. For a group that the user has rejoined on this device, it
-   * clears the device map's record that this device left.
+   * Hides the groups that the user left on another device: their data stay, but `node.groups` no longer lists them. For
+   * a group that the user has rejoined on this device, it clears the device map's record that this device left.
    */
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
@@ -292,7 +301,8 @@ export class GroupListSync {
    */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
-    // A device that the user has removed is on its own, so its invite is not one for the remaining devices.
+    // If this device was removed from the user's devices, an invite that it accepts is for itself alone, so it must not
+    // admit the others.
     if (saved === undefined || !this.#devices.inside.includes(this.#port.our)) return;
     const id = idOfGroup(saved);
     // Clear the record that this device left the group. If that fails, the user's other devices go on hiding the group
@@ -382,8 +392,9 @@ export class GroupListSync {
   }
 
   /**
-   * Whether nobody else was ever in a group, or invited to it. Removing an inviter can void both its admissions and its
-   * `INVITED` flag, so admissions that do not count are checked, too.
+   * Whether no other person was ever in a group, or invited to it. Removing a device can invalidate both the admissions
+   * that it signed and its note in the shared map that it made an invite link. So admissions that no longer count are
+   * checked, too.
    */
   #isPrivate(shell: GroupShell): boolean {
     const ours = [...this.#devices.members.members.keys(), ...this.#out];
@@ -397,7 +408,7 @@ export class GroupListSync {
     if (this.#followed.has(handle)) return handle;
     this.#followed.add(handle);
     let grants: unknown;
-    // `people$` also emits for each change of presence, so filter for changes of the members.
+    // The group's stream of people also emits when somebody goes online or offline. React only to membership changes.
     const hasOtherMembers = (): boolean => grants !== (grants = handle.shell!.members.members);
     merge(handle.people$.pipe(filter(hasOtherMembers)), handle.personal.changes$)
       .pipe(takeUntil(this.#closed$))
@@ -480,7 +491,10 @@ export class GroupListSync {
     return true;
   }
 
-  /** Reports a failed change as an event of the group, since no caller waits for `reconcile`. */
+  /**
+   * Awaits the admission or removal of one of the user's devices, and reports a failure as an event of the group. Such
+   * changes run in the background, so no call of the app could reject with the error.
+   */
   async #reported(group: DeviceGroup, name: keyof typeof FAILURES, change: Promise<void>): Promise<void> {
     try {
       await change;

@@ -12,7 +12,7 @@ import type { PeerId } from '../../base/ids.ts';
 /** A friend's report that devices are lost. */
 export interface DeviceLoss {
   readonly lost: readonly PeerId[];
-  /** The friend's other devices. */
+  /** The devices that the friend still has, without the lost ones. */
   readonly inside: readonly PeerId[];
   /**
    * The groups in which the friend's other devices remove the lost ones. Each is named by a hash that only a member of
@@ -51,7 +51,8 @@ export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void
 async function removeFrom(name: string, { our, running }: LossPort, { lost, inside }: DeviceLoss): Promise<void> {
   const group = await running.openForFriends(name);
   const departures = await group.departures();
-  // The group may have been closed until now, and the removal keeps only the messages that this device has seen.
+  // Catch up with the online members first. Removing a device invalidates those of its messages that this device has
+  // not seen, and this device may have missed some, since the group may have been closed until now.
   if (lost.some((device) => group.shell!.members.isIn(device))) await departures.unheard(() => [], true);
   const { members } = group.shell!;
   const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));

@@ -23,7 +23,7 @@ const LINK_PATH = '/link';
  * fetch the new device and open the link on it.
  */
 export const LINK_MS: number = 60 * 60 * 1000;
-/** The prefix of the storage keys under which the agent saves each friend's devices. */
+/** The prefix of the storage keys under which the agent `hearsay/me` saves each friend's list of devices. */
 export const FRIEND = 'friend/';
 
 /**
@@ -33,8 +33,8 @@ export const FRIEND = 'friend/';
 export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
 /**
- * The storage key of a flag that restoring a backup sets. The flag stays until the user's other devices have had their
- * chance to send newer versions of the blocked peers and app configs.
+ * The storage key of a flag that restoring a backup sets. The backup's blocked peers and app configs may be outdated,
+ * so the flag stays until another of the user's devices has answered this one, or a timeout has passed.
  */
 export const IS_RESTORED = 'restored';
 /** The storage key of the credentials of the device group. */
@@ -58,7 +58,9 @@ export type DeviceLinkAnswer =
   | { readonly type: 'welcome'; readonly welcome: unknown };
 
 export interface DeviceLinkRequest {
-  /** The subscription path on which the new device gets the answers to its request to be linked. */
+  /**
+   * The subscription path on which the new device gets the answers to its request to become one of the user's devices.
+   */
   readonly path: string;
   readonly token: string;
   readonly device: PeerId;

@@ -31,7 +31,8 @@ export interface StillThere {
    */
   readonly friends: readonly string[];
   /**
-   * The devices that should have lost access, and are still in the group. Empty for a backup that nobody has restored.
+   * The devices that the call tried to remove, and that are still in the group. Empty for a backup that nobody has
+   * restored.
    */
   readonly devices: readonly PeerId[];
   /**
@@ -67,8 +68,8 @@ export interface Me {
   /** Emits {@link devices} now, and a new array after each change. */
   readonly devices$: Observable<readonly Device[]>;
   /**
-   * Groups that you left on another device. This one still has them, and does not list them in `node.groups`. To take
-   * one back, open it with `node.group`. To leave it for good, open it and call `leave`.
+   * Groups that you left on another device. This one still has them, and does not list them in `node.groups`. To use
+   * one again, open it with `node.group`. To leave it for good, open it and call `leave`.
    */
   readonly hidden: readonly string[];
   /**

@@ -150,7 +150,8 @@ export class Revocation {
       });
     const all = await groups.openAll();
     await catchUpWithOnline([{ handle }, ...all]);
-    // Catching up may have revealed that the backup was restored, or that its maker is in further groups.
+    // Look the backup up only now. Syncing with the online members may have revealed that it was restored, or that the
+    // device that made it is in further groups.
     const [backup, elsewhere] = [this.#grantsOf(id), groups.elsewhere(maker)];
     const intent: Unfinished = { by: maker, groups: all.map((group) => group.id) };
     this.#inCall.add(id);
@@ -162,8 +163,8 @@ export class Revocation {
           else core.remove([key]);
         }
         // In the same commit, save the list of groups in which the backup has yet to be revoked, since a full disk or a
-        // crash may prevent any later write. Save nothing if the backup is still listed as working, which means that
-        // the device group has refused the revocation.
+        // crash may prevent any later write. Save nothing if the backup is still valid in the device group, which means
+        // that the revocation just above was refused.
         if (this.#makerOf(id) === undefined) core.save({ [REVOKING + id]: intent });
       });
       const results = await this.#finish(id, intent, all, backup);
@@ -293,8 +294,8 @@ export class Revocation {
     const left = (): readonly PeerId[] =>
       withDependentDevices(handle.shell!.members, ownDevices, lost, map.backupGrantsOf(lost, id));
     try {
-      // In group protocol v1, a person's first device cannot be removed by the later ones. So upgrade to v2 if only the
-      // user's devices are members, since that affects nobody else.
+      // In group protocol v1, a person's first device cannot be removed by the later ones. Protocol v2 allows that, so
+      // upgrade the group, but only if all members are the user's devices and nobody else is affected.
       const isProtected = left().some((device) => !handle.shell!.members.mayRemove(device));
       if (isProtected && handle.isOnlyOf([...ownDevices.members.keys()])) await handle.renew();
       await groups.removeFrom(handle, id, lost);
@@ -318,7 +319,8 @@ export class Revocation {
   async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
     const unheard = await Promise.all(
       groups.map(async (group) => {
-        // The lost device may be in a group without this device having heard of it yet.
+        // Sync every group, even one in which the lost device seems to be no member: the statement that admitted it may
+        // not have arrived yet.
         const isIn = (): boolean => group.shell!.members.isIn(lost);
         const people = await (await group.departures()).unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
         return isIn() ? people : [];

@@ -55,7 +55,10 @@ const shape = z.object({
   covered: z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED))),
 }) satisfies z.ZodMiniType<SignedDeviceList, unknown>;
 
-/** Caches each statement's type, since the whole list is filtered for each friend who connects. */
+/**
+ * Caches the type of each membership statement. Without the cache, all statements of the device group would be decoded
+ * for each friend who connects, to pick those for the signed device list.
+ */
 const types = /* @__PURE__ */ new WeakMap<Uint8Array, string>();
 
 function typeOf(signed: Uint8Array): string {
@@ -98,7 +101,8 @@ export async function receiveDeviceList(
   const before = saved.get(key) as KnownDevices | undefined;
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
-  // A stranger must not make this node verify signatures.
+  // Ignore the device list unless a pal or a blocked person has sent it, or a pal has signed part of it. Otherwise any
+  // stranger could make this node spend time on verifying signatures.
   if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
   // Refuse a device list if its sender already appears in a friend's saved list of another device group. Otherwise a
   // stolen device could found a new device group, and so escape its removal.
@@ -160,8 +164,8 @@ export function returnMissing(
 ): void {
   const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
   const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
-  // Send the missed statements without a retry. If they are lost, the friend's device sends its outdated device list
-  // again at its next start, which repeats this step.
+  // Send the friend's device the membership statements that its list lacked, without a retry. If they are lost, the
+  // friend's device sends its outdated device list again at its next start, which repeats this step.
   if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 

@@ -41,8 +41,8 @@ export interface MyTrustPort {
 }
 
 /**
- * The user's blocked peers and app configs as versioned registers, by their keys in the map that the user's devices
- * replicate.
+ * The user's blocked peers and app configs as CRDT registers (values with version vectors), by their keys in the map
+ * that the user's devices replicate.
  */
 export type AllTrust = Readonly<Record<string, Registers>>;
 
@@ -202,8 +202,8 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Reads the configs of the apps whose config may have changed. They come from the node's database, because an app
-   * need not be running.
+   * Reads the gossip configs, such as `hear` and `tell`, that may have changed since they were last read. They come
+   * from the node's database, because an app need not be running.
    */
   async #configs(): Promise<AllTrust> {
     const { our, store } = this.#port;

@@ -5,14 +5,17 @@ import type { Store } from '../../store/store.ts';
 const APP_MARKER_PREFIX = 'app/';
 
 /**
- * Whether an agent of this name may be one of the user's apps. It rules out groups, and the built-in agents that may
- * hold much data.
+ * Whether an agent of this name may be one of the user's apps. Callers read an agent's saved state to find out for
+ * sure, so this rules out the agents whose state may be large: groups, and some built-in agents.
  */
 export function mayBeApp(name: string): boolean {
   return !/^(group\/[0-9a-f]{48}|hearsay\/(me|kept|kept-for-members))$/.test(name);
 }
 
-/** Records that `node.run` has started an agent, outside of any group. */
+/**
+ * Records in the database that this agent is one of the user's apps, so that backups include it. Call it for an agent
+ * that `node.run` has started outside of any group.
+ */
 export function markApp(store: Store, name: string): void {
   store.writeMeta(APP_MARKER_PREFIX + name, Uint8Array.of(1));
 }

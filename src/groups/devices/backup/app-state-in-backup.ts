@@ -1,4 +1,4 @@
-/** The apps in a backup: their saved values with the config, their timers, and their seen-sets. */
+/** Reads apps into a backup, and restores them: each app's saved values, gossip config, timers and seen-set. */
 import { ID_BYTES, isRumorId, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { choicesIn, VERSIONS_KEY, versionsOf } from '../../../marks/saved-gossip-config.ts';

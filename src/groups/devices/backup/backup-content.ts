@@ -156,7 +156,8 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
     name,
     Object.fromEntries((await store.readAgent(name))?.saved ?? []),
   ];
-  // Leave out the groups that this device has left and whose members lack its goodbye: only this device may deliver it.
+  // Leave out the groups that this device has left without any member having received its goodbye yet. Only this device
+  // may deliver that goodbye, and not one that is restored from the backup.
   const lists = (await Promise.all(GROUP_LISTS.map(read))).map(
     ([name, list]) =>
       [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(PENDING_LEAVE)))] as const,
@@ -195,8 +196,8 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
 
 /**
  * Builds the address book for a backup, including this device's own addresses. A backup has to be useful in a year, but
- * signed address records expire after two days. So friends' addresses are saved as addresses that were dialled
- * successfully. Those need no signature, since a dialler checks the peer id anyway.
+ * signed address records expire after two days. So friends' addresses go into the book's list of addresses that were
+ * dialled successfully. That list needs no signatures, since a dialler checks the peer id anyway.
  * @param members the members of the user's groups. Their addresses are also saved as successfully dialled, because a
  *   restored device that reaches no friend would otherwise refuse to dial members in private IP ranges. That is done
  *   only for IP addresses that this node would dial itself, since a host name may resolve to any private network
@@ -220,8 +221,8 @@ export async function readAddressBook(
   const ofFriends = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
-  // Look up each member's addresses. The empty list tells `addressesOf` to add no address hints, which are unsigned,
-  // and have not passed the address book's filter for private addresses.
+  // Look up each member's addresses. The empty list restricts the result to the address book. Addresses from other
+  // sources are unsigned, and have not passed the book's filter against private IP ranges.
   const ofMembers = members.map(
     (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
   );

@@ -61,7 +61,7 @@ export function checkBackup(data: Uint8Array): void {
 
 /**
  * Decrypts a backup file.
- * @param typed the six words, as the user typed them
+ * @param typed the backup's passphrase of six words, as the user typed it
  * @throws HearsayError `HEARSAY_BAD_BACKUP`
  */
 export async function decryptBackup(data: Uint8Array, typed: string): Promise<Uint8Array> {

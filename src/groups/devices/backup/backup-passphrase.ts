@@ -34,8 +34,8 @@ export async function makeWords(): Promise<string> {
 }
 
 /**
- * Normalises a typed passphrase to the form of {@link makeWords}. People type it in capitals, on several lines, or with
- * numbers.
+ * Normalises a typed passphrase to six lower-case words, separated by single spaces. People type it in capitals, on
+ * several lines, or with the words numbered.
  * @throws HearsayError `HEARSAY_BAD_BACKUP`, whose message never has one of the words
  */
 export async function readWords(typed: string): Promise<string> {

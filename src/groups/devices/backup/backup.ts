@@ -43,9 +43,9 @@ import { IS_RESTORED, ME, TRUST } from '../me-agent.ts';
 import { writeName } from '../user-name.ts';
 
 export interface Backup {
-  /** The content of the file. */
+  /** The bytes of the encrypted backup file. */
   readonly data: Uint8Array;
-  /** The six words that open the file. Capitals, spaces and ends of lines do not matter. */
+  /** The passphrase of six words that decrypts the backup file. Capitals, spaces and ends of lines do not matter. */
   readonly words: string;
   /** Your own files that the backup does not hold. It holds up to 64 MiB of them, and no files of others. */
   readonly leftOut?: readonly LeftOutFile[];
