@@ -1,4 +1,7 @@
-/** Validates the source that an app passes to `attach`. It runs synchronously, before the code for files has loaded. */
+/**
+ * Validates the content that an app passes to `group.attach`, such as a Blob, bytes or a path. The check is
+ * synchronous, and runs before the lazily imported code that stores files has loaded.
+ */
 import { HearsayError } from '../../base/errors.ts';
 import type { FileSource } from './storage/file-store.ts';
 

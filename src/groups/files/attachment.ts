@@ -113,7 +113,7 @@ export function attachmentsIn(data: unknown): readonly Attachment[] {
   return found;
 }
 
-/** Whether a message is new and has attachments. */
+/** Whether a message has attachments, and has just arrived instead of being part of the earlier history. */
 export function bringsFiles({ data, isNew }: { readonly data: unknown; readonly isNew: boolean }): boolean {
   return isNew && attachmentsIn(data).length > 0;
 }

@@ -78,7 +78,10 @@ interface PendingRequest extends ChunkRange {
 /** The download state of one incomplete file. */
 class Download {
   readonly file: string;
-  /** The state of the hash list, and then of each chunk. */
+  /**
+   * One byte for the file's hash list, and then one for each chunk: whether it is missing, requested, received, or
+   * written to disk.
+   */
   readonly #states: Uint8Array;
   readonly attempts: Map<number, Attempt[]> = new Map();
   /**

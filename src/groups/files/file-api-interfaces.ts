@@ -26,15 +26,16 @@ export interface GroupFile extends Attachment {
    */
   readonly progress$: Observable<FileProgress>;
   /**
-   * The whole file. Loads what is missing, and waits for somebody who has it. After a restart, ask again: it goes on
-   * where it stopped.
+   * Resolves with the whole file. Downloads the missing chunks, and if necessary waits for a member or a keeper that
+   * has them. After a restart, call it again: the download resumes where it stopped.
    * @throws HearsayError `HEARSAY_STORE_FAILED` if the disk is full, `HEARSAY_CLOSED` after {@link stop} or
    *   {@link delete}, and if its message was taken back
    */
   blob(options?: LoadOptions): Promise<Blob>;
   /**
-   * Like {@link blob}, but returns a path, in Node. The file is this device's only copy, and read-only, as is a
-   * `copyFile` of it. If it is changed or moved all the same, it loads again.
+   * Like {@link blob}, but resolves with the file's path on disk, in Node. That file is this device's only copy, so it
+   * is read-only, and a copy made with `fs.copyFile` is read-only, too. If the file is changed or moved all the same,
+   * it is downloaded again.
    */
   path(options?: LoadOptions): Promise<string>;
   /**
@@ -97,7 +98,7 @@ export interface FilesPort {
   copy(file: string): Promise<boolean>;
   /** Called when a file is complete on this device. */
   arrived(file: string): void;
-  /** The quota for files of others, in bytes. `undefined` means as much as this device can afford. */
+  /** The disk quota for files that others sent, in bytes. `undefined` selects the platform's default. */
   keptBytes(): number | undefined;
   /** Emits an event. `bad-file`: a member sent a corrupt chunk. `not-saved`: the disk is full. */
   warn(name: 'bad-file' | 'not-saved', reason: string, device?: PeerId): void;

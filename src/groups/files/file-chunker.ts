@@ -88,7 +88,7 @@ async function* valuesOf(source: Exclude<FileSource, string>): AsyncGenerator {
   if (viewOf(source) !== undefined) return yield source;
   const stream = source instanceof Blob ? source.stream() : source;
   if (!('getReader' in stream)) return yield* stream as AsyncIterable<unknown>;
-  // Safari cannot iterate over a stream.
+  // Use a reader, because Safari does not support `for await` on a `ReadableStream`.
   const reader = stream.getReader();
   for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
 }

@@ -44,7 +44,10 @@ const TICK_MS = 1_000;
  */
 const KEEPERS_MS = 2_000;
 const KEEPERS_RETRY_MS = 60_000;
-/** The most bytes that are read from disk for one member at a time: the largest request window of a correct member. */
+/**
+ * The most bytes that are read from disk for one member at a time. A member that follows the protocol never has more
+ * than this in unanswered requests.
+ */
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
 /**
  * A user may attach a file again while an older message with that file is being taken back, and the take-back must not
@@ -211,7 +214,7 @@ export class Files {
     return load.progress;
   }
 
-  /** Prefetches the files of a new message, unless the connection is metered. */
+  /** Prefetches the files of a new message, unless the browser reports mobile data or data saving. */
   spread(attachments: readonly Attachment[], by: PeerId): void {
     if (!paysForData()) for (const { file } of attachments) this.load(file, by);
   }
@@ -510,7 +513,8 @@ export class Files {
       );
     });
     const request = encodeChunkRequest({ ...part, number, key, form: preferredCipher() });
-    // A refusal may come synchronously, before the scheduler knows the request's number, so it is deferred.
+    // If the chunk request is refused, tell the download scheduler a microtask later. The refusal may come
+    // synchronously, before this method has returned the request's number to the scheduler.
     this.#port.tell(peer, request, (refused) => {
       if (refused !== undefined)
         void Promise.resolve().then(() => ended(![LACKS, 'forbidden'].includes(refused), refused === 'forbidden'));

@@ -21,13 +21,13 @@ import { sourceOf } from './attach-input-checks.ts';
 export interface Erasure {
   readonly file: string;
   /**
-   * The encryption keys under which the taken-back messages had attached this file. Each attachment has a key of its
-   * own.
+   * The file is due for deletion because messages that attached it were taken back. These are the encryption keys of
+   * those attachments: each attachment has a key of its own.
    */
   readonly keys: readonly string[];
   /**
-   * True if one of the taken-back messages was this user's. If all were other people's, and this device has attached
-   * the file itself, the file is not deleted.
+   * True if this user wrote one of the taken-back messages that attached the file. If other people wrote them all, and
+   * this device has attached the file itself, the file is not deleted.
    */
   readonly isOurs: boolean;
 }
@@ -42,7 +42,7 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
   readonly group: string;
   /** Whether any stored message has an attachment. */
   hasFiles(): boolean;
-  /** The files that have yet to be deleted. Call `done` once they are gone. */
+  /** The files of taken-back messages that have yet to be deleted. Call `done` once they are gone. */
   erasures(): { readonly files: readonly Erasure[]; done(): void };
   /** Whether the attachment was in a message that was taken back, and nothing else in the group names its file. */
   isTakenBack(attachment: Attachment): boolean;
@@ -121,7 +121,8 @@ export class LazyGroupFiles {
     const { file, size, name, type, key } = attachment;
     const open = async (): Promise<Files> => {
       const files = await this.#open();
-      // A member that runs an earlier release may still serve a taken-back file, so it is not requested.
+      // Never download a file whose message was taken back. The request could succeed, because a member that runs an
+      // earlier release may still serve the file.
       if (!files.isWhole(file) && this.#port.isTakenBack(attachment)) throw takenBack(file);
       return files;
     };
@@ -305,7 +306,7 @@ export class LazyGroupFiles {
     this.#port.opened();
     opening.then(
       (files) => files.resume(this.#loadedBytes),
-      // After a failure to open the files, the next call tries again.
+      // If the group's file store has failed to open, forget this attempt, so that the next call tries again.
       () => this.#files === opening && (this.#files = undefined),
     );
     return opening;

@@ -19,10 +19,13 @@ const MAX_REQUEST_BYTES: number = 256 * 1024;
  * in the largest window, which is still enough for many small images to fill the link (our choice).
  */
 const COUNTED_BYTES: number = 2 * 1024;
-/** The number of requests into which the window is divided. */
+/** The congestion window (the limit on bytes requested and not yet received) is divided into this many requests. */
 const REQUESTS_PER_WINDOW = 4;
 const FIRST_WINDOW: number = REQUESTS_PER_WINDOW * MIN_REQUEST_BYTES;
-/** The smallest window has two requests, or the link would idle between them. */
+/**
+ * The lowest limit on the bytes requested from one member and not yet received. It allows two requests at once, since
+ * with only one the link would idle between a response and the next request.
+ */
 const MIN_WINDOW: number = 2 * MIN_REQUEST_BYTES;
 /**
  * The most bytes that a download may have requested from one member and not yet received: 1 MiB (our choice). A crash
@@ -30,11 +33,14 @@ const MIN_WINDOW: number = 2 * MIN_REQUEST_BYTES;
  */
 const MAX_WINDOW: number = REQUESTS_PER_WINDOW * MAX_REQUEST_BYTES;
 /**
- * The largest window on a relayed link. Such links start fast, and are then throttled to 128 KiB a second, at which a
- * larger window would block them for seconds.
+ * On a relayed link, the most bytes that may be requested and not yet received. Such links start fast, and are then
+ * throttled to 128 KiB a second. At that rate, more pending bytes would block the link for seconds.
  */
 const RELAYED_WINDOW: number = 3 * MIN_REQUEST_BYTES;
-/** The factor by which the window's growth slows once a queue has formed. */
+/**
+ * Once a response has been delayed by queueing on the link, the congestion window (the limit on bytes requested and not
+ * yet received) grows this many times more slowly.
+ */
 const GROWTH_DIVISOR = 4;
 /**
  * The period of the bandwidth and delay samples, in ms. A sample expires after one to two periods, since a phone may
@@ -60,13 +66,13 @@ export class RequestWindow {
   #before: Best = this.#now;
   #sinceMs = -Infinity;
   /**
-   * `#isFull`: a queue has formed on the link at some time, which ends slow start. `#isLate`: a queue delayed the last
-   * response.
+   * `#isFull`: some response so far was delayed by queueing on the link, which ends slow start, as in TCP. `#isLate`:
+   * the last response was delayed in that way.
    */
   #isFull = false;
   #isLate = false;
 
-  /** The most bytes to request now. 0 means that the window is full. */
+  /** The most bytes to request now. 0 means that too many requested bytes have yet to arrive. */
   get room(): number {
     const window = this.isRelayed ? Math.min(this.#window, RELAYED_WINDOW) : this.#window;
     const bytes = Math.min(MAX_REQUEST_BYTES, Math.max(MIN_REQUEST_BYTES, Math.floor(window / REQUESTS_PER_WINDOW)));
@@ -74,7 +80,7 @@ export class RequestWindow {
   }
 
   /**
-   * Counts a request against the window.
+   * Adds a new request to the count of bytes that were requested and not yet received.
    * @returns the total bytes received from the member so far. Pass it to {@link got} with the response, for the
    *   bandwidth estimate
    */
@@ -83,14 +89,21 @@ export class RequestWindow {
     return this.#gotBytes;
   }
 
-  /** Notes the first piece of a response. @param waitedMs the time since the request */
+  /**
+   * Measures the link's delay. Call it when the first bytes of a response arrive.
+   * @param waitedMs the time since the request
+   */
   began(waitedMs: number): void {
     this.#now.waitMs = Math.min(this.#now.waitMs, waitedMs);
     this.#isLate = waitedMs - this.#waitMs > QUEUE_MS;
     this.#isFull ||= this.#isLate;
   }
 
-  /** Notes a complete response, and adapts the window. @param tookMs the time since the request */
+  /**
+   * Call it when a response is complete. Updates the bandwidth estimate, and with it the limit on the bytes that may be
+   * requested and not yet received.
+   * @param tookMs the time since the request
+   */
   got(bytes: number, bytesBefore: number, tookMs: number, nowMs: number): void {
     this.ended(bytes);
     this.#gotBytes += bytes;
@@ -102,12 +115,13 @@ export class RequestWindow {
     this.#now.bytesPerMs = Math.max(this.#now.bytesPerMs, (this.#gotBytes - bytesBefore) / Math.max(1, tookMs));
     const bytesPerMs = Math.max(this.#now.bytesPerMs, this.#before.bytesPerMs);
     const fits = bytesPerMs * (this.#waitMs + QUEUE_MS);
-    // Slow start: until a queue forms, the window doubles with each round trip.
+    // Slow start, as in TCP: the congestion window doubles with each round trip, until a response is delayed by
+    // queueing on the link.
     const more = this.#isLate ? 0 : this.#window + (this.#isFull ? bytes / GROWTH_DIVISOR : bytes);
     this.#window = Math.min(MAX_WINDOW, Math.max(MIN_WINDOW, fits, more));
   }
 
-  /** Frees the bytes that a finished or failed request has counted against the window. */
+  /** Subtracts a finished or failed request from the count of bytes that were requested and not yet received. */
   ended(bytes: number): void {
     this.#askedBytes -= roomFor(bytes);
   }

@@ -71,7 +71,7 @@ const SENDER_BYTES = 32;
  * uses the thread pool instead (our choice).
  */
 const SLOW_MS = 30;
-/** Only the owner may read and write files, as with `dir`. */
+/** The Unix mode of stored files: only the owner may read and write them, as with the rest of the node's directory. */
 const MODE = 0o600;
 const READ_ONLY = 0o400;
 const HOUR_MS = 3_600_000;
@@ -115,7 +115,7 @@ export async function openFileStore(dir: string, group: string, isGuest: boolean
   for (const name of names) {
     const [file = '', state = ''] = name.split('.');
     const others = state === '' ? [`${name}.part`, `${name}.whole`] : [file];
-    // A crash left this temporary or orphaned file behind.
+    // Delete what a crash has left behind: a temporary file, or a content file or metadata file without the other.
     if (name.startsWith(NEW) || (isFile(file) && !others.some((other) => names.has(other)))) {
       if (!isGuest) await rm(join(path, name), { force: true });
       continue;

@@ -34,7 +34,7 @@ const [LIST, CHUNK] = ['!', '#'];
 const LOST: readonly string[] = ['InvalidStateError', 'UnknownError', 'AbortError'];
 
 export async function affordedBytes(): Promise<number> {
-  // Pages on plain HTTP have no `navigator.storage`.
+  // Ask the browser for this site's storage quota. Pages on plain HTTP have no `navigator.storage`, and use a default.
   const { quota = MOST_BYTES / SHARE } =
     'storage' in navigator ? await navigator.storage.estimate().catch(() => ({}) as StorageEstimate) : {};
   return Math.min(MOST_BYTES, quota * SHARE);
