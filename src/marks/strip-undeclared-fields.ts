@@ -140,8 +140,9 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   };
   let tries = 0;
   /**
-   * Leaves out the sets of input values that the schema does not need, and finds them by bisection. A value that only
-   * has to be present is sent as `null`.
+   * Finds the fields of the outgoing data that the schema does not need, by bisection, and leaves them out. A field
+   * that only has to be present is sent as `null`.
+   * @param sets the values to try, grouped by field, since one field has a value in each item of an array
    * @returns a value that could not be decided, if there is one: the limit on runs of the schema was reached, or its
    *   outputs with and without the value could not be compared
    */

@@ -39,7 +39,10 @@ export class GroupRegistry {
    * its state before the write has finished, and for a while after a failed write.
    */
   readonly #unsaved = new Set<string>();
-  /** The latest request for each peer and path, until it is answered. Equal requests share one subscription. */
+  /**
+   * The unanswered requests that this node has sent to inviters, as subscriptions: the latest for each inviter and
+   * subscription path. Equal requests share one subscription.
+   */
   readonly #unanswered = new Map<string, object>();
   readonly #changes = new Subject<void>();
   /** Emits when a group is saved or removed. */

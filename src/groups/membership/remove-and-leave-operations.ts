@@ -187,7 +187,8 @@ export class RemoveAndLeaveOperations {
   /**
    * Catches up with the members and with the user's other devices, before a change of roles. A charter or a succession
    * lists all admins and the invite policy, so it would undo a change by those devices that this one has not seen.
-   * @param isTakeover whether the owner's devices count, too. The owner is never reported as offline, being presumed lost
+   * @param isTakeover whether the owner's devices count, too. The owner is never reported as offline, being presumed
+   *   lost
    * @returns the names of the offline members who may have seen such a change
    * @throws HearsayError `HEARSAY_UNREACHABLE` if there are any, unless `isUrgent`
    */

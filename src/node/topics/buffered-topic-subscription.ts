@@ -1,30 +1,34 @@
 /**
- * One reader of a topic, with a queue of unread messages. A slow reader loses messages, and does not delay the others.
+ * One local subscription to a topic, with a queue of unread messages. A slow local subscription loses messages, and
+ * does not delay the others.
  */
 import type { TopicMessage } from './topic-message-format.ts';
 import { UnreadQueue } from './unread-queue.ts';
 import type { UnreadLimits } from './unread-queue.ts';
 
 /**
- * A reader of a topic, from `topic.subscribe()`. It keeps messages until you read them. If more than `limits.maxUnread`
- * wait, it loses the oldest.
+ * A local subscription to a topic, from `topic.subscribe()`. It keeps messages until you read them. If more than
+ * `limits.maxUnread` wait, it loses the oldest.
  * @example
  * for await (const bytes of topic.subscribe()) {
- *   if (bytes.length === 0) break; // leaving the loop closes the reader
+ *   if (bytes.length === 0) break; // leaving the loop closes the local subscription
  * }
  */
 export interface TopicSubscription extends AsyncIterableIterator<Uint8Array>, AsyncDisposable {
-  /** The number of messages that this reader lost because it read too slowly. */
+  /** The number of messages that this local subscription lost because it read too slowly. */
   readonly lost: number;
   /**
-   * Ends this reader. Its unread messages are kept for the topic's next reader, except those that another reader has
-   * already received. Safe to call twice.
+   * Ends this local subscription. Its unread messages are kept for the topic's next local subscription, except those
+   * that another local subscription has already received. Safe to call twice.
    */
   close(): void;
 }
 
 export interface BufferedTopicSubscriptionPort {
-  /** Reports how many messages the reader lost because its queue overflowed. Called when it next reads, or closes. */
+  /**
+   * Reports how many messages the local subscription lost because its queue overflowed. Called when it next reads, or
+   * closes.
+   */
   lagged(count: number): void;
   closed(unread: readonly TopicMessage[]): void;
 }

@@ -1,13 +1,13 @@
 /**
- * Fans a topic's messages out to its readers: the app's local subscriptions to the topic. Messages that arrive while
- * there is no reader are held for the next one.
+ * Fans a topic's messages out to the app's local subscriptions to it. Messages that arrive while
+ * there is no local subscription are held for the next one.
  */
 import { Observable, Subject } from 'rxjs';
 import type { TopicMessage } from './topic-message-format.ts';
 import { UnreadQueue } from './unread-queue.ts';
 import type { UnreadLimits } from './unread-queue.ts';
 
-export class ReaderFanOut {
+export class SubscriptionFanOut {
   readonly #messages = new Subject<TopicMessage>();
   readonly #held: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;

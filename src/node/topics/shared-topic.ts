@@ -5,7 +5,7 @@ import type { Agent, MarkedData, Publication } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { ReaderFanOut } from './reader-fan-out.ts';
+import { SubscriptionFanOut } from './reader-fan-out.ts';
 import { idOf } from './topic-message-format.ts';
 import type { TopicMessage } from './topic-message-format.ts';
 import type { Published, TopicEvent } from './topic-types.ts';
@@ -81,7 +81,7 @@ export interface TopicBacklog {
 export class SharedTopic {
   readonly name: string;
   readonly #port: TopicsPort;
-  readonly #inbox: ReaderFanOut;
+  readonly #inbox: SubscriptionFanOut;
   readonly #events = new Subject<SharedEvent>();
   readonly #holders = new Set<object>();
   /** One entry for each bridge into this topic. */
@@ -120,7 +120,7 @@ export class SharedTopic {
     this.name = name;
     this.#port = port;
     this.#onClose = onClose;
-    this.#inbox = new ReaderFanOut(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
+    this.#inbox = new SubscriptionFanOut(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
     this.#ready = this.#start(after);
     // Prevent an unhandled rejection. `ready` reports the error.
     this.#ready.catch(() => undefined);
@@ -333,8 +333,8 @@ export class SharedTopic {
   }
 
   /**
-   * Saves unread messages to disk for the topic's next reader. If the write fails, the event `Missed` reports their
-   * loss.
+   * Saves unread messages to disk for the topic's next local subscription. If the write fails, the event `Missed`
+   * reports their loss.
    */
   async #hold(messages: readonly TopicMessage[]): Promise<void> {
     if (messages.length === 0) return;

@@ -37,8 +37,8 @@ const HELD = 'held/';
 /**
  * Creates a topic's agent. Its gossip config has the highest hop limit, because each author sets the limit of its own
  * messages.
- * @param isEnding whether the topic is closing, and its readers get nothing new. From then on, the agent saves each
- *   received message for a later reader, instead of emitting it
+ * @param isEnding whether the topic is closing, and its local subscriptions get nothing new. From then on, the agent
+ *   saves each received message for a later local subscription, instead of emitting it
  */
 export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
   let late = 0;

@@ -77,7 +77,7 @@ export type TopicEvent =
 
 /**
  * A joined topic, from `node.join`. If you join the same topic twice, both handles share their neighbours,
- * and the node leaves with the last one. All readers get the same `Uint8Array`, so do not change it.
+ * and the node leaves with the last one. All local subscriptions get the same `Uint8Array`, so do not change it.
  * @example
  * await using topic = await node.join({ name: 'news', bootstrap: ['ws://203.0.113.7:7700'] });
  * topic.messages$.subscribe((bytes) => console.log(new TextDecoder().decode(bytes)));
@@ -101,7 +101,8 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
   gossip(bytes: Uint8Array): Promise<Published>;
   /**
    * Emits each message of other nodes once, and completes on leaving. `for await (const bytes of topic)` reads the same
-   * messages. Messages that arrive while the topic has no reader wait for the next one, up to `limits.maxUnread`.
+   * messages. Messages that arrive while the topic has no local subscription wait for the next one, up to
+   * `limits.maxUnread`.
    */
   readonly messages$: Observable<Uint8Array>;
   /**

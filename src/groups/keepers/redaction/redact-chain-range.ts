@@ -27,7 +27,7 @@ interface Part extends OwnItem {
 interface ItemRange {
   /** The items that this device uploaded, grouped by the delta that they carry, under the number of its first item. */
   readonly deltas: ReadonlyMap<number, readonly Part[]>;
-  /** The number of the last item received. */
+  /** The number, in the keeper's chain, of the last item that this device has read back from the keeper. */
   readonly last: number;
   readonly bytes: number;
 }
