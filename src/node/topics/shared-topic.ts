@@ -5,7 +5,7 @@ import type { Agent, MarkedData, Publication } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { SubscriptionFanOut } from './reader-fan-out.ts';
+import { SubscriptionFanOut } from './local-subscription-fan-out.ts';
 import { idOf } from './topic-message-format.ts';
 import type { TopicMessage } from './topic-message-format.ts';
 import type { Published, TopicEvent } from './topic-types.ts';

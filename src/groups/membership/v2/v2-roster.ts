@@ -3,7 +3,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { TranslatedV1 } from '../v1/translation-to-v2.ts';
 import { isLinkKey, lineOf } from '../../keys/key-access.ts';
 import type { KeyRules } from '../../keys/key-access.ts';
-import { BaseRoster } from '../base-roster.ts';
+import { BaseRoster } from '../roster-base-class.ts';
 import { personAt } from '../membership-state.ts';
 import type { EvaluatedGrant } from '../membership-state.ts';
 import { hasRoom, evaluateV2 } from './members-from-statements.ts';

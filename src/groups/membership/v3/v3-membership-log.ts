@@ -2,7 +2,7 @@
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
-import { BaseMembershipLog } from '../base-membership-log.ts';
+import { BaseMembershipLog } from '../membership-log-base-class.ts';
 import { CREATION } from '../statement-types.ts';
 import type { Statement } from '../statement-types.ts';
 import { V3Roster } from './v3-roster.ts';

@@ -6,7 +6,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { lineOf } from '../../keys/key-access.ts';
 import type { KeyRules } from '../../keys/key-access.ts';
 import { RANKS } from '../devices-by-person.ts';
-import { BaseRoster } from '../base-roster.ts';
+import { BaseRoster } from '../roster-base-class.ts';
 import { lastOf } from '../membership-state.ts';
 import type { EvaluatedGrant } from '../membership-state.ts';
 import { CREATION, MAX_REPLACED } from '../statement-types.ts';

@@ -21,7 +21,11 @@ const NO_NOTE_OF_LEAVE = change(
 );
 const REMOVES_ONLY_WHAT_SHOWS = [
   change('groups/membership/remove-and-leave-operations.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
-  change('groups/membership/base-roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
+  change(
+    'groups/membership/roster-base-class.ts',
+    'return open.filter(isOrphan).map(({ device }) => device);',
+    'return [];',
+  ),
 ];
 const CACHES_HANDLES = change(
   'groups/devices/group-list-sync.ts',
@@ -30,7 +34,7 @@ const CACHES_HANDLES = change(
 );
 const NO_ROTATION = [
   change('groups/membership/v3/v3-membership-log.ts', 'if (this.isIn(this.our)) yield* this.rotateKey(newSecret);'),
-  change('groups/membership/base-membership-log.ts', 'return this.roster.access.isStale;', 'return false;'),
+  change('groups/membership/membership-log-base-class.ts', 'return this.roster.access.isStale;', 'return false;'),
 ];
 const NO_ERASURE = change(
   'groups/messages/erasure/eraser.ts',
@@ -43,7 +47,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change('groups/keys/mailbox-key-distribution.ts', '...newestOf(members.removalProofs), '),
       change(
-        'groups/membership/base-membership-log.ts',
+        'groups/membership/membership-log-base-class.ts',
         'this.isIn(device) && this.roster.access.mayRead(device)',
         'this.isIn(device)',
       ),
@@ -55,7 +59,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
     changes: [
       NO_NOTE_OF_LEAVE,
-      change('groups/membership/base-membership-log.ts', 'return this.roster.access.isStale;', 'return false;'),
+      change('groups/membership/membership-log-base-class.ts', 'return this.roster.access.isStale;', 'return false;'),
     ],
     checker: 'new-key',
     ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],

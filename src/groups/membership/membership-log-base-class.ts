@@ -7,7 +7,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Grant } from './grants.ts';
 import type { Expulsion, Member, OwnProfile } from './membership-log.ts';
-import type { BaseRoster } from './base-roster.ts';
+import type { BaseRoster } from './roster-base-class.ts';
 import type { Statement } from './statement-types.ts';
 
 /**
