@@ -47,8 +47,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   // The source group may itself have replaced a group, whose copied messages have yet to be signed. Carry those over,
   // too.
   const waiting = pendingCopiesIn(from);
-  // App entries are copied without a reference to their original. Each has its own id, by which receivers skip a
-  // duplicate.
+  // App entries are copied without naming the entry that they copy. Each has an id of its own in the field `changes`,
+  // by which receivers skip a duplicate.
   const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
   const all = [...waiting.map(({ key: _key, ...rest }) => rest), ...texts, ...calls];
   const values = {

@@ -34,7 +34,8 @@ export class DisconnectedEditSaver implements Companion {
     this.#key = draftKey(doc, name);
     this.#yjs = yjs;
     // The copy that is saved starts empty, because the app's document may contain edits that the user made in the
-    // reader role, which must not be saved. It gets the whole document at the first edit that the user's role permits.
+    // reader role, which must not be saved while the user is a reader. At the user's first edit in a role that may
+    // write, the copy gets the whole document, including those earlier edits.
     this.#replica = new ReadOnlyReplica(doc, false, { yjs, origins: new Set(), group, name });
     this.#replica.doc.on('update', this.#changed);
     group.companions.set(this.#key, this);
