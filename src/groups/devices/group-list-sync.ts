@@ -22,7 +22,7 @@ import { groupKey, isTooOld, groupEntries, speaks, withoutGroup } from './device
 import type { GroupEntry } from './device-map-groups.ts';
 import { DEVICE, leftKey, STATE, stateKey } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';
-import { differencesIn, withDependentDevices } from './device-membership-diff.ts';
+import { differencesIn, withDependentDevices } from './own-devices-to-add-or-remove.ts';
 
 export interface GroupListSyncPort {
   readonly our: PeerId;

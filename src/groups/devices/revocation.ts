@@ -7,7 +7,7 @@ import type { SavedBackup, StillThere } from './me-types.ts';
 import type { GroupListSync, OpenedGroup } from './group-list-sync.ts';
 import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';
-import { withDependentDevices } from './device-membership-diff.ts';
+import { withDependentDevices } from './own-devices-to-add-or-remove.ts';
 
 export interface RevocationPort {
   readonly our: PeerId;

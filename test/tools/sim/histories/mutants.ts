@@ -81,7 +81,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '!isUnanswered(grant)',
       ),
       change(
-        'groups/devices/device-membership-diff.ts',
+        'groups/devices/own-devices-to-add-or-remove.ts',
         '!group.members.has(device)',
         '!group.isIn(device) && group.members.get(device)?.person !== group.members.get(our).person',
       ),
