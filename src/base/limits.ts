@@ -136,7 +136,7 @@ const FIXED_LIMITS = {
   neighborTimeoutMs: 10_000,
   /** Timers of one agent. The same limit applies to its open Observables. */
   maxTimers: 10_000,
-  /** Signed address records of strangers that the node's address book retains. */
+  /** Signed address records that the node's address book retains of peers whom you have not added. */
   maxAddressRecords: 500,
   /** Members of one topic whose addresses the node remembers. */
   maxTopicRecords: 64,

@@ -39,7 +39,11 @@ export class PeopleList {
     this.listOnline(now);
   }
 
-  /** Rebuilds the set of online devices. @param but a device to omit, so that subscribers see it go and return */
+  /**
+   * Rebuilds the set of online devices.
+   * @param but a device that has just restarted or reconnected. It is listed as offline until the next call, so that
+   *   shared documents reset its text cursors
+   */
   listOnline({ our, nowMs, presence, hasNeighbours }: PresenceSnapshot, but?: PeerId): void {
     const devices = this.people$.value.flatMap((person) => person.devices);
     const online = devices.filter((device) => (device === our ? hasNeighbours : presence.isOnline(device, nowMs)));
