@@ -155,7 +155,7 @@ export class TopicPeers {
 
   /**
    * Counts the rumors up to number `last` that a subscriber has yet to acknowledge, except those that proxy passing
-   * delays or that the app refused.
+   * delays or that failed validation on this node.
    */
   unacknowledged(peer: Peer, last: number): number {
     const rumors = this.#rumors;
