@@ -103,7 +103,7 @@ const ELSEWHERE = {
   },
   Files: {
     'One file': 'groups/files/attachment.ts MAX_FILE_BYTES',
-    'Largest file that loads by itself, by default': 'groups/files/lazy-group-files.ts LOADED_BYTES',
+    'Largest file that loads by itself, by default': 'groups/files/group-files-lazy-import.ts LOADED_BYTES',
     'Files of one message that load by themselves': 'groups/files/attachment.ts MAX_IN_MESSAGE',
     'Characters of a file name': 'groups/files/attachment.ts MAX_NAME_CHARACTERS',
     'Size of a file name': 'groups/files/attachment.ts MAX_NAME_BYTES',

@@ -18,7 +18,7 @@ export interface BatchPort {
   remembered(records: Uint8Array): void;
   /**
    * A 16-bit hash of the peer that sent a rumor. A flooded seen-set uses these hashes to evict the ids of the peer that
-   * sent the most. See seen/sender-hash-tags.ts.
+   * sent the most. See seen/sender-hashes-for-fair-eviction.ts.
    */
   tagOf(peer: PeerId | undefined): number;
 }

@@ -47,7 +47,7 @@ import { randomHashKey } from './seen/random-hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';
 import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/id-record.ts';
 import { SeenSet } from './seen/seen-set.ts';
-import { SenderHashTags } from './seen/sender-hash-tags.ts';
+import { SenderHashTags } from './seen/sender-hashes-for-fair-eviction.ts';
 import type { EventChanges, CommitCallback, Remembered, RumorPart, SavedAgent, SeenEntry, Store } from './store.ts';
 
 /**

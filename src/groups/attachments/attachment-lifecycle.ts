@@ -6,7 +6,7 @@ import { filter } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { attachmentsIn, bringsFiles } from '../files/attachment.ts';
-import { LazyGroupFiles, folderNameOf } from '../files/lazy-group-files.ts';
+import { LazyGroupFiles, folderNameOf } from '../files/group-files-lazy-import.ts';
 import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';

@@ -3,7 +3,7 @@
  * another. It copies only files that this device sent: otherwise a member could fetch any file of the user's other
  * groups by its name.
  */
-import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
+import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
 
 export interface CrossGroupFileCopierPort {
   readonly files: Pick<LazyGroupFiles, 'take'>;

@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { sizeOf } from '../files/attachment.ts';
 import { US } from '../files/storage/file-eviction.ts';
 import type { FileStore } from '../files/storage/file-store.ts';
-import { folderNameOf } from '../files/lazy-group-files.ts';
+import { folderNameOf } from '../files/group-files-lazy-import.ts';
 import { chunksIn, HashList } from '../files/file-chunker.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SavedValuesView } from '../../runtime/broadcast/saved-values-view.ts';

@@ -9,7 +9,7 @@
  * (`files-orphaned-by-merge.ts`) are collected in the same way.
  */
 import type { Attachment } from '../files/attachment.ts';
-import type { Erasure } from '../files/lazy-group-files.ts';
+import type { Erasure } from '../files/group-files-lazy-import.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';

@@ -8,7 +8,7 @@ import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
+import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
 import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
 import type { MemberHostedStores } from '../keepers/server/member-hosted-stores.ts';
 import type { NodeLimits } from '../../base/limits.ts';

@@ -4,7 +4,7 @@
  */
 import type { AgentEvent } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
-import type { InGroup } from '../run-options.ts';
+import type { InGroup } from '../run-agent-options.ts';
 
 /** The share of a group's quota for app messages from which apps get the event `nearly-full` (our choice). */
 const NEARLY_FULL_SHARE = 0.8;

@@ -10,7 +10,7 @@ import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts'
 import type { App, RunningApp } from '../app-handle.ts';
 import { callsOf } from '../replicated-method-stubs.ts';
 import { copyPlain } from '../deep-copy.ts';
-import type { InGroup } from '../run-options.ts';
+import type { InGroup } from '../run-agent-options.ts';
 import { noConfig } from './app-log-view.ts';
 import { Poke } from './in-group-app-host.ts';
 import type { InGroupAppHost } from './in-group-app-host.ts';

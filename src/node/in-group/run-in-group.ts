@@ -14,7 +14,7 @@ import { isName } from '../../marks/name-validation.ts';
 import type { Random } from '../../base/random.ts';
 import { MAX_START_EVENTS } from '../app-handle.ts';
 import type { App, RunningApp } from '../app-handle.ts';
-import type { InGroup } from '../run-options.ts';
+import type { InGroup } from '../run-agent-options.ts';
 import { notInGroups } from './app-log-view.ts';
 import { facadeInGroup } from './group-app-handle.ts';
 import { InGroupAppHost } from './in-group-app-host.ts';

@@ -8,7 +8,7 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { readHex, writeHex } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { JournalInDatabase } from '../journal/journal-in-database.ts';
-import { SOURCES_SECRET_BYTES } from '../seen/sender-hash-tags.ts';
+import { SOURCES_SECRET_BYTES } from '../seen/sender-hashes-for-fair-eviction.ts';
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './level-helpers.ts';
 import type { AnyLevel, Database } from './level-helpers.ts';
 import type { DatabaseHandle } from './database-handle.ts';
@@ -35,8 +35,9 @@ export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | 
 export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
   /**
-   * A random secret of this database. It keys the hash of the peers that sent rumors (seen/sender-hash-tags.ts). It is
-   * also XORed into the headers of journal records, so that a peer cannot forge a record inside a rumor.
+   * A random secret of this database. It keys the hash of the peers that sent rumors
+   * (seen/sender-hashes-for-fair-eviction.ts). It is also XORed into the headers of journal records, so that a peer
+   * cannot forge a record inside a rumor.
    */
   readonly sourcesSecret: Uint8Array;
   /**

@@ -3,7 +3,7 @@
  *
  *     32 bytes  the rumor's id
  *     1 byte    state: hops (4 bits), 0, 0, relayed, delivered
- *     2 bytes   hash of the peer that sent the rumor, see sender-hash-tags.ts
+ *     2 bytes   hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
  *     1 byte    a number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  *
  * Sans-I/O.
@@ -52,7 +52,7 @@ export function mergeStates(a: number, b: number): number {
 
 /**
  * Encodes one id record of the seen-set at offset `at`.
- * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
+ * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
  * @param agent the one-byte number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  */
 export function writeIdRecord(

@@ -46,7 +46,9 @@ export class SeenSet {
   readonly #maxIds: number;
   /** The time buckets, oldest first. A bucket stays until it expires, even if its ids were evicted earlier. */
   readonly #buckets: Bucket[] = [];
-  /** How many ids in the set came from each peer, keyed by the peer's 16-bit hash (sender-hash-tags.ts). */
+  /**
+   * How many ids in the set came from each peer, keyed by the peer's 16-bit hash (sender-hashes-for-fair-eviction.ts).
+   */
   readonly #countBySource: Map<number, number> = new Map();
   /**
    * The 16-bit hash of the peer that sent the most ids in the set, whose ids are evicted first when the set is full and
@@ -115,7 +117,7 @@ export class SeenSet {
   /**
    * Adds an id. If the id is known, the higher hop count wins, and the flags `delivered` and `relayed` are never
    * cleared.
-   * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
+   * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
    * @param bucket the current time bucket, never below that of the previous call
    */
   merge(entry: Remembered, tag: number, bucket: number): void {

@@ -11,7 +11,7 @@ import type { Attachment } from '../../../src/groups/files/attachment.ts';
 import { CHUNK_BYTES, HASHES, lengthOf } from '../../../src/groups/files/chunk-layout-and-hashes.ts';
 import { Files } from '../../../src/groups/files/file-transfer-io-adapter.ts';
 import { openFileStore } from '../../../src/groups/files/storage/folder-store.ts';
-import { LazyGroupFiles } from '../../../src/groups/files/lazy-group-files.ts';
+import { LazyGroupFiles } from '../../../src/groups/files/group-files-lazy-import.ts';
 import type { FileProgress, FilesPort, GroupFile } from '../../../src/groups/files/file-api-interfaces.ts';
 import { BUSY, readChunkRequest } from '../../../src/groups/files/chunk-request.ts';
 import { serveFile } from '../../../src/groups/files/streaming/serve-file.ts';

@@ -2,7 +2,7 @@
 import { save } from '../../../../src/base/agent.ts';
 import type { Agent, Bowl } from '../../../../src/base/agent.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
-import type { InGroup } from '../../../../src/node/run-options.ts';
+import type { InGroup } from '../../../../src/node/run-agent-options.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
 import type { AppKind, Tips } from './apps.ts';
 import type { Checker } from './checkers.ts';
