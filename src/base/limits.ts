@@ -134,7 +134,7 @@ const FIXED_LIMITS = {
    * enough time for one dial to fail and another to succeed).
    */
   neighborTimeoutMs: 10_000,
-  /** Timers of one agent. The same limit applies to its open Observables. */
+  /** Timers of one agent. The same limit applies to the Observables that its handlers have returned, until they end. */
   maxTimers: 10_000,
   /** Signed address records that the node's address book retains of peers whom you have not added. */
   maxAddressRecords: 500,
