@@ -193,7 +193,7 @@ const ELSEWHERE = {
     'Characters of a message that you write in the page': 'tools/web/command-schema.ts MAX_TEXT',
     'Files of a message that you write in the page': 'tools/web/command-schema.ts MAX_FILES',
     'The latest messages of a group that the page shows': 'tools/web/group-observer.ts MAX_STORED',
-    'Characters of one message that the page shows': 'tools/web/message-text.ts MAX_SHOWN',
+    'Characters of one message that the page shows': 'tools/web/render-payload-as-text.ts MAX_SHOWN',
     'Files of one message that the page shows': 'tools/web/group-observer.ts MAX_FILES',
     'Browsers that show the page at once': 'tools/web/server/page-server.ts MAX_PAGES',
     'Data that one of those browsers may leave unread': 'tools/web/server/page-server.ts MAX_UNREAD_BYTES',

@@ -10,7 +10,7 @@ import { readHex } from '../../base/ids.ts';
 import { relayAddress, standbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
 import type { Connection, Listening, Transport } from '../../transport/transport.ts';
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
-import { TransferableConnection, READY } from './transferable-connection.ts';
+import { TransferableConnection, READY } from './connection-handover-to-circuit.ts';
 
 /**
  * The idle connections to hold open at the relay for callers: two, so that a second caller need not wait for a new one.

@@ -13,7 +13,7 @@ import type { SavedGossipMessages } from './saved-gossip-messages.ts';
 import type { HopView, MessageView } from './page-protocol.ts';
 import { hopKey } from './view-model.ts';
 import type { ViewModel } from './view-model.ts';
-import { textOf } from './message-text.ts';
+import { textOf } from './render-payload-as-text.ts';
 
 /** A running app under `withGossip`, with any marks. */
 export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$' | 'explain'> & {

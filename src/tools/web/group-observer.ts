@@ -10,7 +10,7 @@ import { eventText } from './group-event-wording.ts';
 import type { DeliveryView, GroupView, MessageView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-gossip-app.ts';
-import { isEditable, textOf } from './message-text.ts';
+import { isEditable, textOf } from './render-payload-as-text.ts';
 
 /** The most messages of a group that a page gets. It gets the latest ones. */
 const MAX_STORED = 100;

@@ -38,7 +38,7 @@ import { personViewsOf, personIdsOf } from './person-views.ts';
 import { ViewModel } from './view-model.ts';
 import type { FixedFields } from './view-model.ts';
 import { autoGroupName } from './default-gossip-app.ts';
-import { isEditable } from './message-text.ts';
+import { isEditable } from './render-payload-as-text.ts';
 
 /** The interval at which metrics and the list of groups are polled. */
 const REFRESH_MS = 2_000;

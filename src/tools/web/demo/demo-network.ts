@@ -17,7 +17,7 @@ import type { ShownApp } from '../gossip-app-observer.ts';
 import { NodeBackend } from '../node-backend.ts';
 import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU } from './demo-script.ts';
 import type { DemoName } from './demo-script.ts';
-import { textOf } from '../message-text.ts';
+import { textOf } from '../render-payload-as-text.ts';
 
 const HOPS = 3;
 /** The interval between two of the prewritten messages that the demo's pretend friends post. */
