@@ -396,7 +396,7 @@ export class Files {
   #tick(): void {
     this.peersChanged();
     this.#scheduler.tick(monotonicMs());
-    // Members may have gone offline, which changes the progress.
+    // Members may have gone offline, and each download's progress reports how many members supply the file.
     for (const load of this.#loads.values()) {
       this.#reportProgress(load);
       this.#askKeepers(load).catch((cause: unknown) => this.#fail(load.file, cause));

@@ -3,8 +3,8 @@
  * `message-store.ts` stores the result, and `take-back-target-matcher.ts` has the rule.
  *
  * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
- * take-back that other members accept. An erased entry whose take-back stops being valid becomes a gap again, so no
- * member offers an entry that others refuse, and anti-entropy converges.
+ * take-back that other members accept. An erased entry whose take-back stops being valid is deleted, which leaves a gap
+ * in its author's log. So no member offers an entry that others refuse, and anti-entropy converges.
  */
 import { attachmentsIn } from '../../files/attachment.ts';
 import { isPeerId } from '../../../base/ids.ts';
