@@ -146,7 +146,10 @@ export class Admission {
   }
 }
 
-/** The signing context of a link key: that of its grant's protocol version, which may be from before an upgrade. */
+/**
+ * The signing context of a link key. It belongs to the protocol version of the statement that authorised the key, which
+ * may be from before an upgrade.
+ */
 function contextFor(group: SavedGroup, { signed }: KeyGrant): Uint8Array {
   return contextsOf(group).find((context) => hasValidSignature([context], signed)) ?? contextOf(group);
 }
