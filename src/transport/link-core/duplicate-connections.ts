@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connection-table.ts';
-import type { LinkContext } from './link-context.ts';
+import type { LinkContext } from './shared-core-state.ts';
 
 /**
  * The age from which a link counts as successfully established. A second connection to the peer then counts as a

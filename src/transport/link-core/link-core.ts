@@ -18,7 +18,7 @@ import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connection-table.ts';
-import { LinkContext } from './link-context.ts';
+import { LinkContext } from './shared-core-state.ts';
 import { CROWDED, LOST } from './inputs-and-effects.ts';
 import type { ConnectionId, LinkEffect, LinkInput, LinkLimits, LinkNeed, Reading } from './inputs-and-effects.ts';
 import { linkToEvict, rangeOf } from './link-eviction.ts';

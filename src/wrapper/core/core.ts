@@ -18,7 +18,7 @@ import { configInEffect, describeDifferences, fromSaved, MIN_HOPS_TO_PASS, sameC
 import type { GossipConfig } from '../config.ts';
 import { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { Refusal } from './hear-tell-peer-policy.ts';
-import { GossipContext } from './gossip-context.ts';
+import { GossipContext } from './shared-core-state.ts';
 import type { HeldRoute } from './held-rumors.ts';
 import { PalsAndOverlayWatches } from './pals-and-overlay-watches.ts';
 import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.ts';

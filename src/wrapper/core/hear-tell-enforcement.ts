@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
-import type { GossipContext } from './gossip-context.ts';
+import type { GossipContext } from './shared-core-state.ts';
 
 /** The reason for refusing or ending a subscription that the policy does not allow (Urbit's word). */
 export const FORBIDDEN = 'gossip-forbidden';

@@ -5,7 +5,7 @@
  */
 import type { GossipConfig } from '../config.ts';
 import type { HearTellEnforcement } from './hear-tell-enforcement.ts';
-import type { GossipContext } from './gossip-context.ts';
+import type { GossipContext } from './shared-core-state.ts';
 import type { RequestedOverlayRole, PalsList } from './inputs-and-effects.ts';
 
 /**

@@ -8,7 +8,7 @@
  * rumor is lost. Until then the node behaves as if it had never seen the rumor. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { GossipContext } from './gossip-context.ts';
+import type { GossipContext } from './shared-core-state.ts';
 import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './proxy-passing-delays.ts';
 import { HeldRumors } from './held-rumors.ts';
 import type { HeldLimits, HeldRumor, HeldRoute } from './held-rumors.ts';

@@ -5,7 +5,7 @@
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../config.ts';
-import type { GossipContext } from './gossip-context.ts';
+import type { GossipContext } from './shared-core-state.ts';
 import { leaveMs } from './proxy-passing-delays.ts';
 import type { Input, Verdict } from './inputs-and-effects.ts';
 import type { ProxyPassing } from './proxy-passing.ts';
