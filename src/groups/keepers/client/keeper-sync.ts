@@ -644,7 +644,7 @@ export class KeeperSync {
   /**
    * Whether to upload a replica to a store. Stores from before a key rotation, and keepers that only a departed member
    * had announced, get nothing. The store that this device hosts for members gets a replica only when the app stops
-   * sharing it, as when it closes a document.
+   * sharing it, as when it closes a document: until then, members fetch the replica from the app itself.
    */
   #isForOthers({ isOld, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
