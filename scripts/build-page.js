@@ -13,7 +13,7 @@ const FONT = '@fontsource-variable/atkinson-hyperlegible-next';
 export async function buildPage(into) {
   await mkdir(into, { recursive: true });
   const { metafile } = await build({
-    entryPoints: ['page.tsx', 'friend.tsx', 'page.css'].map((name) => source + name),
+    entryPoints: [`${source}page.tsx`, { in: `${source}friend-page-entry.tsx`, out: 'friend' }, `${source}page.css`],
     tsconfig: `${root}config/tsconfig.page.json`,
     absWorkingDir: root,
     outdir: into,

@@ -71,7 +71,7 @@ const ELSEWHERE = {
     'Share of `maxSavedBytes` up to which it stores the app messages of others':
       'groups/messages/app-entry-manager.ts STORE_SHARE',
     'Share of the quota for writing at which apps get `nearly-full`':
-      'node/in-group/app-log-status.ts NEARLY_FULL_SHARE',
+      'node/in-group/app-log-completeness-and-quota.ts NEARLY_FULL_SHARE',
     "Overhead of an app's data, within the size of one message":
       'node/in-group/app-message-codec.ts ENTRY_OVERHEAD_BYTES',
     'Content of revoked messages that a device retains for agents':

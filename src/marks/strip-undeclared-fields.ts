@@ -8,8 +8,8 @@
  * functions.
  */
 import { HearsayError } from '../base/errors.ts';
-import { compareOutputs } from './compare-schema-outputs.ts';
-import type { Comparison } from './compare-schema-outputs.ts';
+import { compareOutputs } from './deep-equality-of-parsed-values.ts';
+import type { Comparison } from './deep-equality-of-parsed-values.ts';
 import { oneLine } from './name-validation.ts';
 import { isPlain } from './payload-encode.ts';
 import { MAX_DEPTH } from './payload-cbor-constants.ts';

@@ -18,7 +18,7 @@ import type { InGroup } from '../run-agent-options.ts';
 import { notInGroups } from './app-log-view.ts';
 import { facadeInGroup } from './group-app-handle.ts';
 import { InGroupAppHost } from './in-group-app-host.ts';
-import { AppLogStatus } from './app-log-status.ts';
+import { AppLogStatus } from './app-log-completeness-and-quota.ts';
 import { newSession } from './app-message-codec.ts';
 
 export interface InGroupPort {
