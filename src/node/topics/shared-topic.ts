@@ -181,8 +181,8 @@ export class SharedTopic {
   }
 
   /**
-   * The messages that the topic's agent has queued but not yet emitted, for a bridge that must copy them before it
-   * closes. `undefined` if there are none.
+   * The messages that the topic's agent has accepted, but not yet handed to local subscriptions. A bridge that is
+   * closing waits for them, so that it can still copy them. `undefined` if there are none.
    */
   backlog(): TopicBacklog | undefined {
     if (this.#closing !== undefined) return { has: () => true, done: this.#closing };

@@ -10,7 +10,9 @@ import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor } from './remote-store-state.ts';
 import { RetiredStores } from './retired-stores.ts';
 
-/** The keeper client's access to the state of `KeeperSelection`. */
+/**
+ * The keeper client's access to the part of a group's core that chooses its keepers and collects the requests to them.
+ */
 export interface SelectionPort {
   /** The saved cursors in the keepers' chains, as they were when the group opened. */
   readonly cursors: ReadonlyMap<string, ChainCursor | undefined>;
