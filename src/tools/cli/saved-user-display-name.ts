@@ -9,7 +9,7 @@ import type { NodeStatus } from '../../node/control/request-handler.ts';
 import { ask, isRunning } from './control-client.ts';
 
 /** Loads the store's code on demand, since most commands never need it. */
-const stoppedNode = () => import('./stopped-node-name.ts');
+const stoppedNode = () => import('./user-name-in-stopped-node.ts');
 
 export async function readName(dir: string): Promise<string> {
   // Trim the name, because an editor may have saved the file with a byte order mark and a final newline.

@@ -6,7 +6,7 @@ import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { hashOfItem } from '../server/item-hash.ts';
-import { isUploadedBy, nonceOf } from '../server/uploader-id-commitment.ts';
+import { isUploadedBy, nonceOf } from '../server/proof-of-right-to-redact.ts';
 import type { ChainKeys } from '../client/remote-store-state.ts';
 import { unwrap, wrap } from './replaceable-item.ts';
 import type { Unwrapped } from './replaceable-item.ts';

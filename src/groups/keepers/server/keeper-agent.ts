@@ -14,7 +14,7 @@ import type { MailboxLimits, StoredMailboxItem } from './mailboxes.ts';
 import { KeeperStores } from './keeper-stores.ts';
 import type { KeeperWrite, KeeperOutcome, KeeperRecord, KeeperStoreLimits } from './keeper-stores.ts';
 import { hashOfItem } from './item-hash.ts';
-import { isUploadedBy } from './uploader-id-commitment.ts';
+import { isUploadedBy } from './proof-of-right-to-redact.ts';
 import {
   CLOSE,
   DROP,

@@ -10,7 +10,7 @@ import { keeperAgent } from '../../../../src/groups/keepers/server/keeper-agent.
 import { keeperDisk, keeperForMembers } from '../../../../src/groups/keepers/server/keeper-disk.ts';
 import type { KeeperStoreLimits } from '../../../../src/groups/keepers/server/keeper-stores.ts';
 import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
-import { nonceOf } from '../../../../src/groups/keepers/server/uploader-id-commitment.ts';
+import { nonceOf } from '../../../../src/groups/keepers/server/proof-of-right-to-redact.ts';
 import type { MailboxItem, Put, KeeperStoreState } from '../../../../src/groups/keepers/server/wire.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
