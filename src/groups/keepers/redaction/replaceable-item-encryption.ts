@@ -1,6 +1,6 @@
 /**
  * Encrypts items so that a keeper lets only this device replace them, and recognises such items.
- * `uploader-id-commitment.ts` has the keeper's check.
+ * `proof-of-right-to-redact.ts` has the keeper's check.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';

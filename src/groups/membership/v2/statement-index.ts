@@ -56,8 +56,8 @@ export class StatementIndex {
   }
 
   /**
-   * The statements signed under a grant, limited to the quota of each type. Those that another device's removal
-   * declares still valid get the quota first.
+   * The statements signed under a grant, up to the fixed number that counts of each statement type. If another device
+   * has removed this grant, the statements in that removal's `keeps` list come first.
    */
   at(grantId: string, device: PeerId): readonly SignedStatement[] {
     return once(this.#found, grantId, () => this.#at(grantId, device));
