@@ -232,8 +232,8 @@ export class FriendListSync {
     // A user with only one device has no need to send friends a device list, unless the user has revoked a backup.
     // Friends must learn of that, so that they do not accept a device that is restored from it.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // If the user has lost a device, also tell the friend from which groups the user's other devices remove it. The
-    // friend removes it from any other group.
+    // If the user has lost a device, also send the list of groups in which the user's other devices can remove it. In
+    // any other group, the friend removes the lost device.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });

@@ -414,7 +414,7 @@ export class NetworkLayer {
 
   /**
    * Changes whether this node dials strangers that other peers introduce. With `all`, it also keeps a link to every
-   * member that it learns of, whose address records the caller passes to {@link linkTo}.
+   * peer whose address record the caller then passes to {@link linkTo}.
    */
   discover(how: boolean | 'all'): void {
     this.#discovers = how;
