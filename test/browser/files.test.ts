@@ -43,7 +43,7 @@ globalThis.joinTrip = async (link) => {
 };`;
 
 async function worker(): Promise<string> {
-  const entryPoints = [`${ROOT}src/groups/files/streaming/video-worker.ts`];
+  const entryPoints = [`${ROOT}src/groups/files/streaming/video-service-worker.ts`];
   const { outputFiles } = await build({ entryPoints, bundle: true, format: 'iife', write: false });
   return outputFiles[0]!.text;
 }

@@ -15,7 +15,7 @@ import { FileLocks } from './file-locks.ts';
 import { chunksIn, HashList } from '../file-chunker.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 
-export { videoAddress } from '../streaming/video-worker-client.ts';
+export { videoAddress } from '../streaming/video-service-worker-client.ts';
 
 /** The share of the browser's storage quota for this site that a group's files may take (our choice). */
 const SHARE = 1 / 4;

@@ -1,6 +1,6 @@
 /** HTTP range requests, by which a `<video>` or an `<audio>` reads a file that may still be downloading. Sans-I/O. */
 
-/** The URL prefix of streamed files in a page. `video-worker.ts` answers the requests. */
+/** The URL prefix of streamed files in a page. `video-service-worker.ts` answers the requests. */
 export const VIDEO_PATH = '/hearsay-film/';
 
 /** The service worker's request to the page for a file's bytes from an offset on. */

@@ -1,4 +1,6 @@
-/** The page's side of `video-worker.ts`: gives it the bytes of audio and video files that are still downloading. */
+/**
+ * The page's side of `video-service-worker.ts`: gives it the bytes of audio and video files that are still downloading.
+ */
 import { VIDEO_PATH } from './range-request.ts';
 import type { VideoResponse, VideoRequest } from './range-request.ts';
 
