@@ -28,9 +28,3 @@ export async function readName(store: Pick<Store, 'readMeta'>, given: string | u
 export function writeName(store: Pick<Store, 'writeMeta'>, name: string, given: string | undefined): void {
   store.writeMeta(KEY, encodePayload([name, given ?? null]));
 }
-
-/** Replaces the name that a rename has saved, if there is one, for a node that is not running. */
-export async function replaceName(store: Pick<Store, 'readMeta' | 'writeMeta'>, name: string): Promise<void> {
-  const saved = dataIn(await store.readMeta(KEY));
-  if (Array.isArray(saved)) store.writeMeta(KEY, encodePayload([name, saved[1]]));
-}

@@ -8,9 +8,6 @@ import { join } from 'node:path';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
 import { ask, isRunning } from './control-client.ts';
 
-/** Loads the store's code on demand, since most commands never need it. */
-const stoppedNode = () => import('./user-name-in-stopped-node.ts');
-
 export async function readName(dir: string): Promise<string> {
   // Trim the name, because an editor may have saved the file with a byte order mark and a final newline.
   return readFile(join(dir, 'name'), 'utf8').then((text) => text.trim() || userName(), userName);
@@ -21,17 +18,19 @@ export async function saveName(dir: string, name: string | undefined): Promise<v
   if (name !== undefined) await writeFile(join(dir, 'name'), name);
 }
 
-/** The name of the node that runs in `dir`, or else the name that the chat would start with. */
+/**
+ * The name of the node that runs in `dir`, or else the saved one. It leaves a stopped node's database closed, since
+ * opening it would repair damage without a report, and apply other limits than that node's.
+ */
 export async function currentName(dir: string): Promise<string> {
   const given = await readName(dir);
   if (await isRunning(dir)) return ((await ask(dir, { do: 'status' })) as NodeStatus).name ?? given;
-  return (await stoppedNode()).readStoredName(dir, given);
+  return given;
 }
 
 /** Changes the display name, at once if a node runs in `dir`, and otherwise for its next start. */
 export async function changeName(dir: string, name: string): Promise<void> {
   if (await isRunning(dir)) await ask(dir, { do: 'rename', name });
-  else await (await stoppedNode()).replaceStoredName(dir, name);
   await saveName(dir, name);
 }
 

@@ -90,18 +90,22 @@ test('a new name is known at once where a node runs, and otherwise at its next s
   expect(await run(['name', ' ', '-d', dir])).toMatchObject({ code: 2 });
 });
 
-test('after a rename in the app, the command prints that name, and can change it back', async () => {
+test('after a rename in the app, the command prints the name of the running node', async () => {
   const dir = newDir();
-  const printed = async (): Promise<readonly string[]> => (await run(['name', '-d', dir])).output;
-  const ann = await start(dir, 'Ann');
+  await using ann = await start(dir, 'Ann');
   await run(['name', 'Ann', '-d', dir]);
   await ann.rename('Bea');
-  const whileRunning = await printed();
-  await ann.close();
-  const whileStopped = await printed();
-  await run(['name', 'Ann', '-d', dir]);
-  await using restarted = await start(dir, 'Ann');
-  expect([whileRunning, whileStopped, restarted.name]).toEqual([['Bea'], ['Bea'], 'Ann']);
+  expect((await run(['name', '-d', dir])).output).toEqual(['Bea']);
+});
+
+test('the command `name` leaves the damaged database of a stopped node for the node to repair and report', async () => {
+  const dir = newDir();
+  await (await start(dir, 'Ann')).close();
+  const current = join(dir, 'db', 'CURRENT');
+  writeFileSync(current, 'damaged');
+  await run(['name', 'Bea', '-d', dir]);
+  expect((await run(['name', '-d', dir])).output).toEqual(['Bea']);
+  expect(readFileSync(current, 'utf8')).toBe('damaged');
 });
 
 if (existsSync('/usr/bin/script')) {
