@@ -69,6 +69,14 @@ export class NonMemberSyncGate {
   }
 
   /**
+   * Whether the neighbour's deltas of this replica are accepted. A non-member may give only the membership log, except
+   * in the grace period after it has left.
+   */
+  mayGive(peer: PeerId, name: string): boolean {
+    return name === MEMBERSHIP_REPLICA || !this.#members.isOutside(peer) || this.#leaving.has(peer);
+  }
+
+  /**
    * Offers each neighbour that has just been removed the statements that prove its removal. A neighbour that has left
    * by itself gets no such offer, but a few seconds to deliver its last messages. Call it after the members have
    * changed.
@@ -119,14 +127,13 @@ export class NonMemberSyncGate {
    */
   receive(from: PeerId, message: SyncMessage): SyncMessage | undefined {
     if (message.type === 'hello' || !this.#members.isOutside(from)) return message;
-    const isLeaving = this.#leaving.has(from);
-    if (message.type === 'give') return isLeaving || message.name === MEMBERSHIP_REPLICA ? message : undefined;
+    if (message.type === 'give') return this.mayGive(from, message.name) ? message : undefined;
     if (message.type === 'want' && message.name === MEMBERSHIP_REPLICA) return this.#sendProof(from);
     // Ignore the `want` of a peer that has never been a member. If it is a newcomer whose grant has not arrived here
     // yet, it will ask again.
     if (message.type === 'want' && message.name !== '') return this.#members.members.has(from) ? message : undefined;
     if (message.type === 'want') this.#offerProof(from);
-    else if (isLeaving) return message;
+    else if (this.#leaving.has(from)) return message;
     const before = this.#waiting.get(from) ?? [];
     this.#waiting.delete(from);
     this.#waiting.set(from, [...before, message].slice(-MAX_WAITING));

@@ -126,6 +126,8 @@ export interface AntiEntropyPort {
   tipsFor?(peer: PeerId): readonly unknown[];
   /** Whether the peer may get deltas of this replica. */
   mayHave(peer: PeerId, name: string): boolean;
+  /** Whether the peer's deltas of this replica are accepted. If not, the peer gets no `want` for it. */
+  mayGive(peer: PeerId, name: string): boolean;
   /** Called when a neighbour has sent these summaries, or a hash that stands for them. */
   learned?(peer: PeerId, summaries: Readonly<Record<string, unknown>>): void;
   /** Called when a neighbour has come or gone, or has opened or closed a replica, such as a Yjs document. */
@@ -623,6 +625,12 @@ export class AntiEntropy {
       if (unmerged === undefined) continue;
       if (unmerged !== UNKNOWN && !replica.lacks(unmerged)) {
         has.set(name, { summary, unmerged: undefined });
+        continue;
+      }
+      // The answer would be dropped, so the `want` would time out again and again, and this device would never be
+      // caught up. The replica stays open, since the neighbour may yet turn out to be a member.
+      if (!this.#port.mayGive(peer, name)) {
+        this.#open.add(name);
         continue;
       }
       this.#asked.set(name, { peer, parts: [], untilMs: nowMs + TIMEOUT_MS });

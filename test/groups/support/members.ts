@@ -29,6 +29,7 @@ export class TestMember {
         hashOf: JSON.stringify,
         statusFor: () => null,
         mayHave: () => true,
+        mayGive: () => true,
         reviewed: () => undefined,
         tooLarge: () => undefined,
       },

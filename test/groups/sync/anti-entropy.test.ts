@@ -32,6 +32,7 @@ function member(
   replicas: Readonly<Record<string, Highest>>,
   first: readonly string[] = [],
   mayHave: (peer: PeerId, name: string) => boolean = () => true,
+  mayGive: (peer: PeerId, name: string) => boolean = () => true,
 ): { sync: AntiEntropy; out: [PeerId, SyncMessage][]; tooLarge: string[] } {
   const out: [PeerId, SyncMessage][] = [];
   const tooLarge: string[] = [];
@@ -41,6 +42,7 @@ function member(
       hashOf: JSON.stringify,
       statusFor: () => null,
       mayHave,
+      mayGive,
       reviewed: () => undefined,
       tooLarge: (name) => tooLarge.push(name),
     },
@@ -76,6 +78,19 @@ describe('asking', () => {
     sync.received(ANN, have({ log: 7 }), 0);
     for (const part of partsOf('log', new Uint8Array(4 * 2 ** 20).fill(7))) sync.received(ANN, part, 0);
     expect(log.value).toBe(7);
+  });
+
+  test('a neighbour is not asked for a replica until its deltas are accepted', () => {
+    let isMember = false;
+    const { sync, out } = member({ log: new Highest(3) }, [], undefined, () => isMember);
+    sync.met(ANN);
+    sync.received(ANN, hello({ log: 3 }), 0);
+    out.length = 0;
+    sync.missed(['log'], 0);
+    expect([out, sync.isCaughtUp]).toEqual([[], true]);
+    isMember = true;
+    sync.tick(TIMEOUT_MS);
+    expect(out).toEqual([[ANN, want('log', 3)]]);
   });
 
   test('new neighbours with the same data say only that', () => {

@@ -176,6 +176,41 @@ test('two members find each other although removed devices are their only neighb
     ['settle', { n: 100000 }],
   ]));
 
+test('a newcomer sends the messages of its private group although a removed device is its neighbour', () =>
+  expectToHold(102360, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['befriend', { by: 'Bob', whom: 'Kim' }],
+    ['befriend', { by: 'Cat', whom: 'Kim' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Cat', now: false }],
+    ['open', { by: 'Bob', group: 'trip' }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Ann', now: false }, 3000],
+    ['sleep', { hours: 192 }, 3000],
+    ['send', { by: 'Bob', group: 'trip', n: 7 }, 3000],
+    ['join', { by: 'Ann2', group: 'trip', who: 'Cat', as: 'trip' }, 1000],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2' }, 3000],
+    ['send', { by: 'Bob', group: 'trip', n: 8 }, 1000],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat' }, 300],
+    ['edit', { by: 'Bob', group: 'trip', of: 8, n: 9 }, 3000],
+    ['crashAtWrite', { device: 'Bob', write: 5, isWritten: true }, 3000],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat', as: 'trip' }, 300],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat', as: 'trip' }, 300],
+    ['settle', { n: 2000 }, 300],
+    ['show', { by: 'Cat', group: 'trip', n: 11 }, 3000],
+    ['befriend', { by: 'Ann', whom: 'Kim' }, 1000],
+    ['send', { by: 'Cat', group: 'trip', n: 12 }, 300],
+    ['takeBack', { by: 'Ann2', group: 'trip', of: 2002 }, 3000],
+    ['send', { by: 'Bob', group: 'trip', n: 13 }, 1000],
+    ['join', { by: 'Cat', group: 'trip', who: 'Bob', as: 'trip' }],
+    ['settle', { n: 2500 }],
+  ]));
+
 test('a device whose disk was full catches up with a restored one', () =>
   expectToHold(1323, [
     ['add', { device: 'Ann', keeps: true }],
