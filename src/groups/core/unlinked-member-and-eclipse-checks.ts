@@ -1,9 +1,7 @@
 /** Compares a group's members with this device's neighbours in the group's overlay. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
+import { ENOUGH_NEIGHBORS } from '../../network/hyparview/protocol/neighbor-search.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-
-/** With this many neighbours, HyParView slows its search for more (`ENOUGH_NEIGHBORS` in `neighbor-search.ts`). */
-const ENOUGH_NEIGHBOURS = 3;
 
 /** The other members that are no neighbours. The spare keys of backups are never online, and are left out. */
 export function distantMembers(log: MembershipLog, our: PeerId, neighbours: readonly PeerId[]): readonly PeerId[] {
@@ -16,5 +14,5 @@ export function distantMembers(log: MembershipLog, our: PeerId, neighbours: read
  * devices stay in the overlay, where HyParView takes them for useful neighbours, but they cannot relay anything.
  */
 export function mayBeEclipsed(log: MembershipLog, neighbours: readonly PeerId[]): boolean {
-  return neighbours.filter((peer) => log.isOutside(peer)).length >= ENOUGH_NEIGHBOURS;
+  return neighbours.filter((peer) => log.isOutside(peer)).length >= ENOUGH_NEIGHBORS;
 }
