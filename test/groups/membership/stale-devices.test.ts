@@ -69,6 +69,68 @@ test.each(['a member', 'a keeper'])('remove right after a start keeps the messag
   expect([ann.people, ann.texts]).toEqual([['Ann: 1', 'Bob: 1'], ['last words']]);
 });
 
+test('me.remove right after a start keeps the messages that a member has', async () => {
+  const world = new Timed();
+  const [bob, laptop] = await world.group('Bob', 'Ann');
+  const phone = await laptop.link();
+  await laptop.stop();
+  await phone.say('last words');
+  await phone.stop();
+  await laptop.start();
+  await done(world, laptop.node.me.remove(phone.id, { now: true }));
+  expect([bob.people, bob.texts]).toEqual([['Ann: 1', 'Bob: 1'], ['last words']]);
+});
+
+test('me.revoke right after a start keeps the messages of a device that was restored meanwhile', async () => {
+  const world = new Timed();
+  const [bob, laptop] = await world.group('Bob', 'Ann');
+  const backup = await laptop.node.me.backup();
+  await laptop.stop();
+  const restored = await world.device('Ann', { backup });
+  await restored.say('hello');
+  await restored.stop();
+  await laptop.start();
+  await done(world, laptop.node.me.revoke(laptop.node.me.backups[0]!.id));
+  expect([bob.people, bob.texts]).toEqual([['Ann: 1', 'Bob: 1'], ['hello']]);
+});
+
+test('a friend who opens a group to remove a lost device keeps the messages that a member has', async () => {
+  const world = new Timed();
+  const [bob, laptop, cat] = await world.group('Bob', 'Ann', 'Cat');
+  const phone = await laptop.link();
+  await done(world, laptop.trip.leave());
+  await done(world, bob.trip.close());
+  await phone.say('last words');
+  await phone.stop();
+  await done(world, laptop.node.me.remove(phone.id));
+  expect([cat.people, cat.texts]).toEqual([['Bob: 1', 'Cat: 1'], ['last words']]);
+});
+
+test('an inviter who was removed while offline admits nobody right after a start', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const link = await world.until(bob.trip.invite());
+  await bob.stop();
+  await done(world, ann.trip.remove(bob.id));
+  await bob.start();
+  const cat = await world.device('Cat');
+  await expect(world.until(cat.node.accept(link))).rejects.toMatchObject({ code: 'HEARSAY_NOT_A_MEMBER' });
+  expect(cat.node.groups).toEqual([]);
+});
+
+test.each<[string, (ann: Device, bob: Device) => Promise<void>]>([
+  ['setRole', (ann, bob) => ann.trip.setRole(bob.id, 'reader')],
+  ['setInviters', (ann) => ann.trip.setInviters('admins')],
+])('%s right after a start keeps a newcomer whom a member admitted meanwhile', async (_, call) => {
+  const world = new Timed(3);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await ann.stop();
+  await (await world.device('Cat')).join(bob);
+  await ann.start();
+  await done(world, call(ann, bob));
+  expect(bob.people).toContain('Cat: 1');
+});
+
 test('a group of one does not wait for members', async () => {
   const world = new Timed();
   const [ann] = await world.group('Ann');
