@@ -8,7 +8,9 @@ import { isRumorId } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { nodeLimits } from '../../base/limits.ts';
 import { openStore } from '../open-store.ts';
+import type { StoreOptions } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
+import { MAX_IDS } from './id-ring.ts';
 
 /**
  * An import of a seen-set writes this many entries in each commit, with up to `MAX_COMMITS_IN_FLIGHT` commits at once
@@ -69,10 +71,15 @@ export async function restoreSeen(
 
 /**
  * Yields the entries of an agent's seen-set as lines of JSON. No node may be using the directory.
+ * @param damaged called if the database was corrupt, and has been repaired or replaced
  * @throws HearsayError as {@link openStore}
  */
-export async function* exportSeen(dir: string, agent: string): AsyncGenerator<string> {
-  const store = await openStore({ dir }, nodeLimits(), Date.now);
+export async function* exportSeen(
+  dir: string,
+  agent: string,
+  damaged?: StoreOptions['damaged'],
+): AsyncGenerator<string> {
+  const store = await openWithoutEviction(dir, damaged);
   try {
     for await (const entry of store.replay(agent)) yield JSON.stringify(entry);
   } finally {
@@ -82,6 +89,7 @@ export async function* exportSeen(dir: string, agent: string): AsyncGenerator<st
 
 /**
  * Adds the lines of JSON that {@link exportSeen} made to an agent's seen-set in the directory `dir`.
+ * @param damaged called if the database was corrupt, and has been repaired or replaced
  * @returns the number of entries
  * @throws HearsayError as {@link restoreSeen} and {@link openStore}
  */
@@ -89,13 +97,23 @@ export async function importSeen(
   dir: string,
   agent: string,
   lines: AsyncIterable<string> | Iterable<string>,
+  damaged?: StoreOptions['damaged'],
 ): Promise<number> {
-  const store = await openStore({ dir }, nodeLimits(), Date.now);
+  const store = await openWithoutEviction(dir, damaged);
   try {
     return await restoreSeen(store, agent, parsed(lines));
   } finally {
     await store.close();
   }
+}
+
+/**
+ * Opens the store of a stopped node, and neither evicts nor expires any id. The node's limits are not saved, and may be
+ * above the defaults. It applies them at its next start.
+ */
+function openWithoutEviction(dir: string, damaged: StoreOptions['damaged']): Promise<Store> {
+  const limits = nodeLimits({ maxSeen: MAX_IDS, seenRetentionMs: Number.MAX_SAFE_INTEGER });
+  return openStore({ dir }, limits, Date.now, { ...(damaged && { damaged }) });
 }
 
 async function* parsed(lines: AsyncIterable<string> | Iterable<string>): AsyncGenerator<SeenEntry> {

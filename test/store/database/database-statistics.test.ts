@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -95,6 +95,27 @@ describe('exporting and importing seen ids', () => {
     ]);
     await there.close();
     expect(await run(['seen', 'export', '--dir', other, '--topic', 'never'])).toEqual([]);
+  });
+
+  test.each(['export', 'import'])('%s retains ids that are older than the default limit allows', async (verb) => {
+    const [limits, nowMs] = [nodeLimits({ seenRetentionMs: 400 * BUCKET_MS }), Date.now()];
+    let store = await openStore({ dir }, limits, () => nowMs - 100 * BUCKET_MS);
+    await commit(store, event(1));
+    await store.close();
+    // The expiry clock advances by one bucket at each start. Sixty buckets are more than the default of 14 days.
+    for (let starts = 0; starts < 60; starts += 1) await (await openStore({ dir }, limits, () => nowMs)).close();
+    await run(['seen', verb, '--dir', dir, '--topic', AGENT]);
+    store = await openStore({ dir }, limits, () => nowMs);
+    const { seenCount } = store;
+    await store.close();
+    expect(seenCount).toBe(1);
+  });
+
+  test.each(['export', 'import'])('%s reports that it has repaired a damaged database', async (verb) => {
+    await (await open()).close();
+    writeFileSync(join(dir, 'db', 'CURRENT'), 'damaged');
+    const { code, errors } = await command(['seen', verb, '--dir', dir, '--topic', AGENT], '');
+    expect({ code, errors }).toEqual({ code: 0, errors: [expect.stringContaining('The database was damaged')] });
   });
 
   test('an id that was written twice is exported once, with the merged state', async () => {

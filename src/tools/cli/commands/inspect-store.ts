@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { homeDirOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
-import { line, plainJson } from '../terminal-output.ts';
+import { line, note, plainJson } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { expectWholeLine, textStream } from '../input-text-decoding.ts';
 
@@ -35,17 +35,18 @@ export function addStore(program: Command, terminal: Terminal): void {
       .description(description)
       .addOption(homeDirOption())
       .requiredOption('-t, --topic <name>', "the agent's topic");
+  const damaged = ({ message }: Error): void => note(terminal, message, 'yellow');
   add('export', 'print the list as JSON, one id per line; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
       const { exportSeen } = await import('../../../store/seen/seen-export-import.ts');
       // `pipeline` applies backpressure from a slow reader. There may be a million lines.
-      await pipeline(exportSeen(dir, topic), withNewlines, terminal.output, { end: false });
+      await pipeline(exportSeen(dir, topic, damaged), withNewlines, terminal.output, { end: false });
     },
   );
   add('import', 'add the output of `export`, read from standard input; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
       const { importSeen } = await import('../../../store/seen/seen-export-import.ts');
-      line(terminal, `${await importSeen(dir, topic, linesOf(terminal))} ids`);
+      line(terminal, `${await importSeen(dir, topic, linesOf(terminal), damaged)} ids`);
     },
   );
 }
