@@ -2,11 +2,19 @@
  * Persists the user's display name: the last `--name` given for a directory, or else the system's user name. The
  * command passes that name to the node, where a later rename, as on the page, overrides it.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
+import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { ask, isRunning } from './control-client.ts';
+
+/**
+ * An empty file that marks the saved name as changed while the node was stopped. Passing that name to the node is not
+ * enough: if it was passed before a rename on the page, the node takes it for unchanged, and the rename prevails.
+ */
+const PENDING = 'name-pending';
 
 export async function readName(dir: string): Promise<string> {
   // Trim the name, because an editor may have saved the file with a byte order mark and a final newline.
@@ -31,7 +39,19 @@ export async function currentName(dir: string): Promise<string> {
 /** Changes the display name, at once if a node runs in `dir`, and otherwise for its next start. */
 export async function changeName(dir: string, name: string): Promise<void> {
   if (await isRunning(dir)) await ask(dir, { do: 'rename', name });
+  else await writeFile(join(dir, PENDING), '');
   await saveName(dir, name);
+}
+
+/**
+ * Saves the name that was given for a node that has just started, if any, and completes a change of name that was made
+ * while the node was stopped.
+ */
+export async function settleName(node: HearsayNode, dir: string, given: string | undefined): Promise<void> {
+  await saveName(dir, given);
+  if (!existsSync(join(dir, PENDING))) return;
+  await node.rename(await readName(dir));
+  await rm(join(dir, PENDING));
 }
 
 function userName(): string {

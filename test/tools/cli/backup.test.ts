@@ -98,6 +98,21 @@ test('after a rename in the app, the command prints the name of the running node
   expect((await run(['name', '-d', dir])).output).toEqual(['Bea']);
 });
 
+test('the command `name` undoes a rename in the app at the next start, and leaves a later rename alone', async () => {
+  const dir = newDir();
+  /** Runs the chat, and then starts the node as the chat does, to rename it. @returns its name before that */
+  const chatAndRename = async (): Promise<string> => {
+    expect(await run(['chat', 'notes', '-d', dir, '-a', 'localhost', '--name', 'Ann'])).toMatchObject({ code: 0 });
+    await using node = await start(dir, 'Ann');
+    const { name } = node;
+    await node.rename('Bea');
+    return name;
+  };
+  await chatAndRename();
+  await run(['name', 'Ann', '-d', dir]);
+  expect([await chatAndRename(), await chatAndRename()]).toEqual(['Ann', 'Bea']);
+});
+
 test('the command `name` leaves the damaged database of a stopped node for the node to repair and report', async () => {
   const dir = newDir();
   await (await start(dir, 'Ann')).close();

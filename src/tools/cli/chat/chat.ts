@@ -15,7 +15,7 @@ import { HOME } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
-import { saveName, readName } from '../saved-user-display-name.ts';
+import { readName, settleName } from '../saved-user-display-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print, printable, styled } from '../terminal-output.ts';
 import type { Style, Terminal } from '../terminal-output.ts';
@@ -84,7 +84,7 @@ export async function chat(nameOrLink: string, options: ChatOptions, terminal: T
     ...(groupProtocol !== undefined && { groupProtocol }),
   });
   try {
-    await saveName(dir, name);
+    await settleName(node, dir, name);
     return await new ChatSession(
       await enter(node, nameOrLink, as),
       node.addresses,

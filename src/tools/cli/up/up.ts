@@ -18,7 +18,7 @@ import type { Node } from '../../../node/node.ts';
 import { gossiper, textOf } from '../../../node/topics/cli-text-message-agent.ts';
 import type { TopicMarks } from '../../../node/topics/topic-message-format.ts';
 import { ask } from '../control-client.ts';
-import { saveName } from '../saved-user-display-name.ts';
+import { settleName } from '../saved-user-display-name.ts';
 import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
@@ -56,7 +56,7 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
     for (const text of await passwordWarnings(given.passwordFile, options.password)) report.warn(text);
     const node = await createNode({ ...options, ...(given.verbose === true && { logger: verboseLogger(terminal) }) });
     try {
-      await saveName(dir, given.name);
+      await settleName(node, dir, given.name);
       return await new UpSession(node, given, dir, terminal, report, shutdown).run();
     } finally {
       await node.close();
