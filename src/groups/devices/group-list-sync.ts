@@ -11,6 +11,7 @@ import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } fro
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import { DEFAULT_RETENTION } from '../api/group-options.ts';
+import { lostKey } from './lost-devices-of-friends.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -296,8 +297,8 @@ export class GroupListSync {
 
   /**
    * After the user has accepted a new invite to a group, admits those of the user's other devices that went out of
-   * that group with the user. A device that the user removed stays out: it may be lost, and this device's list may be
-   * from before the loss, as after a restore. The periodic reconciliation never readmits a removed device.
+   * that group with the user. A device stays out if the user removed it, or a friend marked it as lost: this device's
+   * list may be from before the loss, as after a restore. The periodic reconciliation never readmits a removed device.
    */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
@@ -308,9 +309,10 @@ export class GroupListSync {
     // Clear the record that this device left the group. If that fails, the user's other devices go on hiding the group
     // until the next reconciliation tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
-    const { members } = group.shell!;
+    const { members, map } = group.shell!;
+    const mayBeLost = (device: PeerId): boolean => members.isSingledOut(device) || map.has(lostKey(device));
     const out = this.#devices.inside.filter(
-      (one) => members.members.get(one)?.isIn === false && !this.#hasLeft(id, one) && !members.isSingledOut(one),
+      (one) => members.members.get(one)?.isIn === false && !this.#hasLeft(id, one) && !mayBeLost(one),
     );
     await this.admitTo(group, out);
   }

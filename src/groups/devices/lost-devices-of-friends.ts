@@ -36,6 +36,14 @@ export function groupTag(friend: PeerId, group: string): string {
 }
 
 /**
+ * The key in a group's shared map that marks a friend's device as lost. In the membership log, its removal looks like
+ * that of a whole person, whose devices return with the next invite.
+ */
+export function lostKey(device: PeerId): string {
+  return `lost/${device}`;
+}
+
+/**
  * Removes a friend's lost devices from the groups in which the friend has no other device to do so. In a group where
  * this device lacks the authority, it raises the event `lost-device`.
  */
@@ -61,7 +69,11 @@ async function removeFrom(name: string, { our, running }: LossPort, { lost, insi
   const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasProfile(device);
   if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) return;
   const { person } = members.members.get(devices[0]!)!;
-  await group.command((core) => core.mayRemove(devices) && core.remove(devices));
+  await group.command((core) => {
+    if (core.mayRemove(devices)) core.remove(devices);
+    for (const device of lost)
+      if (core.protocol.hasMap && devices.includes(device)) core.map.noteOwn(lostKey(device), true);
+  });
   const reason = 'this person has lost a device, which still reads the group. Ask their inviter to remove it';
   if (devices.some((device) => group.shell!.members.isIn(device))) group.warn({ name: 'lost-device', person, reason });
 }

@@ -4,6 +4,7 @@ import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { FORGET_BATCH } from '../../../src/groups/membership/v3/garbage-collection.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
+import { done } from '../roles/ranked.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
 
@@ -61,6 +62,32 @@ describe('a lost device stays out when its person returns with a backup from bef
     expect(ann.trip.people.flatMap(({ devices }) => devices)).not.toContain(laptop.id);
   });
 });
+
+test.each([
+  [3, 'a v3 group'],
+  [2, 'a v2 group'],
+  [2, 'an upgraded group'],
+] as const)(
+  'a lost device that a friend removed under v%i stays out when its person returns to %s',
+  async (protocol, to) => {
+    const world = new Timed(protocol);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const laptop = await world.device('Cat');
+    const phone = await laptop.link();
+    const backup = await laptop.node.me.backup();
+    await phone.join(ann);
+    await done(world, (await laptop.open()).leave());
+    await phone.stop();
+    await done(world, laptop.node.me.remove(phone.id));
+    expect(bob.people).toEqual(['Ann: 1', 'Bob: 1']);
+    await laptop.stop();
+    if (to === 'an upgraded group') await done(world, bob.trip.upgrade());
+    const restored = await world.device('Cat', { backup });
+    await joinAsGuest(world, restored, bob);
+    const devices = bob.trip.people.flatMap((person) => person.devices);
+    expect([devices.includes(restored.id), devices.includes(phone.id)]).toEqual([true, false]);
+  },
+);
 
 describe.each([2, 3] as const)('in a v%i group', (protocol) => {
   test.each(['an old copy of a directory', 'a device that the copy has linked'])(
