@@ -21,7 +21,7 @@ import type { MemberAndSyncState } from './member-and-sync-state.ts';
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell | undefined;
-  departures(): Promise<Pick<RemoveAndLeaveOperations, 'remove' | 'unheard'>>;
+  departures(): Promise<Pick<RemoveAndLeaveOperations, 'remove' | 'unheard' | 'awaitRemovals'>>;
   command(run: (core: GroupCore) => void): Promise<void>;
   admitted(): Promise<void>;
   refusal(reason: string): Error;
@@ -45,6 +45,7 @@ export class MembershipCalls {
     const { people, device, befriend = true, anyMember = false } = optionsOf(options);
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
     await group.admitted();
+    await (await group.departures()).awaitRemovals();
     if (!this.#reported.isIn) throw refusalOf('not-a-member', group.name);
     expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
     expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);

@@ -2,6 +2,7 @@
  * Removing people and leaving: picks the devices that go, catches up with members before the removal is signed, and
  * waits for the delivery of this device's goodbye (its removal of itself).
  */
+import { nextTurn } from '#platform';
 import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
@@ -134,6 +135,21 @@ export class RemoveAndLeaveOperations {
       await this.#port.moves(protocol.successor).catch(() => undefined);
     if (group.shell !== shell) return this.unheard(devices, isUrgent);
     return this.isUpgradeDue ? this.#othersThan(devices()).map(({ name }) => name) : unheard;
+  }
+
+  /**
+   * Waits for removals that may be on their way to this device, before it makes an invite link: a link readmits only
+   * devices whose removal its maker knew of. It requests nothing, and waits only if the group has just been opened, or
+   * a neighbour has announced data that have yet to arrive.
+   */
+  async awaitRemovals(): Promise<void> {
+    const group = this.#group;
+    // Missing a removal takes at least two other devices: the remover and the removed one.
+    if (this.#peersAmong(group.people.flatMap(({ devices }) => devices)).length < 2) return;
+    // Let the node read its links first. The announcement may be there already, as from a node in the same process.
+    await new Promise<void>((resolve) => nextTurn(resolve));
+    const withinMs = group.shell!.topic.neighbours.length > 0 ? CATCH_UP_MS : this.#openingMs;
+    if (withinMs > 0) await group.caughtUp(withinMs);
   }
 
   /** The people who are neither the user nor have one of these devices. */

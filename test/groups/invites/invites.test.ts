@@ -160,6 +160,20 @@ test.each([
   },
 );
 
+test.each(['the remover', 'another member', 'a member who has just started'])(
+  'a removed person returns by a link that %s makes right after the removal',
+  async (maker) => {
+    const [[, ann], [bobNode, bob], [mal]] = await friends.group('Ann', 'Bob', 'Mal');
+    await people(bob, ({ length }) => length === 3);
+    let inviter = maker === 'the remover' ? ann : bob;
+    if (maker.endsWith('started')) await bobNode.close();
+    await ann.remove(mal.id);
+    if (maker.endsWith('started')) inviter = await (await friends.again(bobNode, 'Bob')).group('trip');
+    await mal.accept(await inviter.invite());
+    expect(await people(ann, ({ length }) => length === 3)).toContain('Mal');
+  },
+);
+
 test.each([false, true])(
   'a device whose person left everywhere returns by an earlier link (anyMember: %s)',
   async (anyMember) => {
