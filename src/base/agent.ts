@@ -17,7 +17,7 @@ export type Wire = string;
 /** The name of a kind of data, such as `note`. At most 64 bytes. */
 export type Mark = string;
 
-/** A piece of data, with the name of its kind. */
+/** A piece of data together with its mark, which is the name of the data's type. */
 export interface MarkedData {
   readonly mark: Mark;
   readonly data: unknown;
@@ -105,9 +105,9 @@ export interface Bowl {
   /** For wrappers: looks a rumor up in the node's seen-set. The set is in RAM, so a lookup is cheap. */
   readonly seen: (id: RumorId) => Seen | undefined;
   /**
-   * For wrappers: the peers that sent a rumor to this node, or announced its id. If the wrapper's forwarding policy
-   * hides the origin of rumors (`isDiscreet` in the `relay` effect), the node forgets these peers after two to four
-   * minutes.
+   * For wrappers such as `withGossip`: the peers that sent a rumor to this node, or announced its id. A wrapper can
+   * hide where rumors came from, by setting `isDiscreet` in the effect that configures forwarding (type `relay`). The
+   * node then forgets these peers after two to four minutes.
    */
   readonly tellers: (id: RumorId) => readonly PeerId[];
   /**
@@ -148,7 +148,10 @@ export interface Trust {
    * devices of the user and of friends.
    */
   personOf?(peer: PeerId): PeerId | undefined;
-  /** The fields of the gossip config that the user has set for `agent` on any device, as CRDT registers. */
+  /**
+   * The gossip options, such as the hop limit, that the user has set for `agent` on any of their devices. Each value
+   * comes with a version vector, so that changes from different devices can be merged.
+   */
   choicesOf?(agent: string): Registers | undefined;
   /**
    * Warnings that another of the user's devices lacks or ignores the user's blocked peers or gossip config, and so may
@@ -226,8 +229,9 @@ export interface FactEffect {
 /** Effects for wrappers such as `withGossip`. An ordinary agent does not need them. */
 export type WrapperEffect =
   /**
-   * After a change of trust, calls `onWatch` again for the refused watches of one peer, or of all peers. A peer is
-   * notified only if its watch is now accepted.
+   * Calls the agent's `onWatch` again for the watches of `paths` that it refused earlier: those from `peer`, or from
+   * all peers if none is given. `withGossip` uses this effect when its `tell` policy may now allow those peers, for
+   * example because the user has added or unblocked one. A peer is notified only if its watch is now accepted.
    */
   | { readonly type: 'reconsider'; readonly paths: readonly Path[]; readonly peer?: PeerId }
   /**
@@ -245,8 +249,9 @@ export type WrapperEffect =
   /** Sends a rumor only to the subscriber whose watch is being answered. */
   | { readonly type: 'answer'; readonly id: RumorId; readonly body: Uint8Array; readonly hops: number }
   /**
-   * Queues a call of this agent's own `onAgent` handler with the given `wire` and `sign`, as if the peer `src` had sent
-   * it.
+   * Queues a call of this agent's own `onAgent` handler, as if the peer `src` had sent a message. `sign` is that
+   * message (a fact on a subscription, or the answer to a request), and `wire` is the local name of the subscription or
+   * request.
    */
   | { readonly type: 'deliver'; readonly wire: Wire; readonly sign: Sign; readonly src: PeerId; readonly bytes: number }
   /**
@@ -349,11 +354,17 @@ export interface Rumor<Mark_ extends Mark = Mark, Data = unknown> {
   readonly id: RumorId;
   readonly mark: Mark_;
   readonly data: Data;
-  /** The remaining hops: how often this node may forward a received rumor, or its subscribers a rumor that it sent. */
+  /**
+   * The number of links that the rumor may still cross. For a received rumor, the count starts at this node. For a
+   * rumor that this node sent, it starts at the subscribers that receive it.
+   */
   readonly hops: number;
   /** The peer that sent the rumor, or this node if it published it. Not necessarily the author. */
   readonly src: PeerId;
-  /** The device that wrote a `signed` message, proven by its signature. */
+  /**
+   * The device that wrote the message, as proven by its signature. Set only if the message's mark is declared as
+   * `signed`.
+   */
   readonly by?: PeerId;
   /** The person who owns the device that signed the message. Set only on rumors of the app's `received$` stream. */
   readonly person?: PeerId;
@@ -503,7 +514,10 @@ export interface WrappedObject {
    * that method.
    */
   readonly methods: readonly Mark[];
-  /** Whether the object under `withGossip` is now executing one of its shared methods, whose calls are gossiped. */
+  /**
+   * Whether the object that `withGossip` wraps is in the middle of executing one of the methods whose calls are
+   * gossiped to other nodes.
+   */
   isInside(): boolean;
   /**
    * Calls of an object's shared methods are gossiped as rumors. This extracts a call's argument from the data of such a

@@ -18,8 +18,8 @@ export type Trace =
       readonly isCopy: boolean;
     }
   /**
-   * This node sent the message to `peer`, announced its id, or granted more hops for a copy that `peer` already has.
-   * `hops`: how far `peer` may forward it.
+   * This node sent the message to `peer`, or announced the message's id to it, or raised the hop limit of a message
+   * that `peer` already has. `hops` is the number of further links over which `peer` may forward the message.
    */
   | { readonly type: 'went'; readonly idStart: string; readonly peer: PeerId; readonly hops: number }
   /** `peer` has acknowledged that the message is on its disk. */
@@ -33,8 +33,8 @@ export interface Explanation {
    */
   readonly from: PeerId | undefined;
   /**
-   * When this node received or published the message, in ms since 1970, to the second. `undefined` while the message
-   * waits for a proxy.
+   * When this node received or published the message, in ms since 1970, with a precision of one second. `undefined`
+   * while this node holds the message back for proxy passing (the `pass` option).
    */
   readonly at: number | undefined;
   /** The number of hops that the message may still travel from this node. */

@@ -56,7 +56,10 @@ export type ErrorDetails = {
       readonly rule: string;
     }
   | {
-      /** For all other errors: says what happened, and what to do about it, as in "The node is closed." */
+      /**
+       * The complete text of the error, for an error that is not described as a rule broken by an argument. It says
+       * what happened, as in "The node is closed.", and what to do about it.
+       */
       readonly message: string;
     }
 );

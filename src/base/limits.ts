@@ -64,8 +64,10 @@ export interface Limits {
   /** How long message ids are retained for deduplication. @defaultValue 14 days */
   readonly seenRetentionMs: number;
   /**
-   * Bytes of the newest messages retained in the write-ahead log. The log takes up to twice as much disk, plus the data
-   * that arrive during one sync of the database. Each app retains a sixteenth of this size for offline friends.
+   * How many bytes of the newest messages the write-ahead log retains. The log takes up to twice as much disk space,
+   * plus the data that arrive while its changes are being flushed to the database. When the oldest part of the log is
+   * deleted, each app preserves the messages in it that the app or its offline friends have yet to receive, up to a
+   * sixteenth of this limit.
    * @defaultValue 64 MiB
    */
   readonly maxPayloadWindowBytes: number;
@@ -127,7 +129,10 @@ const FIXED_LIMITS = {
   maxWatchesPerPeer: 1_000,
   /** Unanswered pokes to one peer, and from one peer. */
   maxPendingPokes: 1_000,
-  /** Total size of the unread messages of one reader of a topic. */
+  /**
+   * The most bytes of messages that are queued for one of the app's subscriptions to a topic, until the app reads them.
+   * Past the limit, the oldest are dropped.
+   */
   maxUnreadBytes: 8_388_608,
   /**
    * The longest that publishing on a topic of `node.join` waits for a first neighbour, if there is none (our choice:

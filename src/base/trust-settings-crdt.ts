@@ -4,7 +4,10 @@
  * lower hop limit. Sans-I/O.
  */
 
-/** A version vector: a counter for each device that has written the register, keyed by a prefix of the device's id. */
+/**
+ * The version vector of one trust setting, such as the hop limit. It has a counter for each of the user's devices that
+ * has written the setting, keyed by a prefix of the device's id.
+ */
 export type RegisterVersion = Readonly<Record<string, number>>;
 export type Register = readonly [value: unknown, version: RegisterVersion];
 export type Registers = Readonly<Record<string, Register>>;

@@ -55,8 +55,9 @@ export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
 }
 
 /**
- * The most times that one call of `node.group` or `node.accept` reopens a group that earlier callers closed (our
- * choice). The limit ends the wait for a group that stops whenever it opens.
+ * Concurrent calls of `node.group` or `node.accept` share one open group. If one caller closes it before another has
+ * received it, the waiting call opens it again. This is the most times that one call does so before it fails (our
+ * choice), so that it does not loop forever on a group that closes right after every opening.
  */
 const MAX_REOPENINGS = 100;
 /**
@@ -129,8 +130,9 @@ export class GroupManager {
       (await this.#loadLinks()).own.make(...given),
     );
     this.#newcomer = new GroupJoiner(port, this.directory, this.running);
-    // Detects any-member invite links: a grant that has not ended, and whose device is no member, belongs to a link
-    // key.
+    // Whether the group has an any-member invite link that is still in force. The signing key in such a link has a
+    // grant, as a device does, but is not a member. So look for a grant that has not ended, and whose holder is not a
+    // member.
     const hasLinks = ({ shell }: AnyHandle): boolean =>
       shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
     const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
@@ -255,7 +257,8 @@ export class GroupManager {
         ? new InviteRedemptionClient(link, invite, this.#port, this.directory)
         : (await this.#loadLinks()).redeemerOf(link, invite);
     const { hash } = inviter;
-    // A device that has joined by this link already needs neither the inviter nor a link that is still valid.
+    // If this device has already joined a group through this invite link, just open that group. The inviter is not
+    // contacted, and the link may have expired since.
     const joined = this.directory.nameOf(({ invite }) => invite === hash);
     if (joined !== undefined && !this.#joining.has(hash)) return this.group(joined, options);
     const joining = this.#joining.get(hash) ?? this.#newcomer.join(inviter, as, keep);
@@ -275,8 +278,10 @@ export class GroupManager {
     if (openMs < CATCH_UP_MS) await handle.caughtUp(CATCH_UP_MS - openMs);
     const { isOwn = false, by, again = [] } = invite;
     await handle.command((core) => {
-      // An invite admits nobody once a device that joined by it has been removed. Treat the requesting device as such
-      // an earlier user also if it was removed after the invite was made, so that it cannot return by this invite.
+      // An invite admits nobody once a device that joined by it has been removed. So `letIn` gets the devices that
+      // redeemed the invite (`by`), and refuses if any of them was removed. The requesting device stays in that list
+      // only if it has redeemed the invite before, or if another person removed it after the invite was made. In both
+      // cases, a removed device must not return by this invite.
       const isEarlierUser = again.includes(device) || isExpelledSince(invite, core.members, device);
       core.letIn(device, isOwn, called, isEarlierUser ? by : by.filter((one) => one !== device));
     });

@@ -88,7 +88,10 @@ export interface Proposal {
   /** The id of the proposed owner, for {@link Group.follow}. */
   readonly person: PeerId;
   readonly name: string;
-  /** The person who made the proposal. After {@link Group.takeOver}, that is the proposed owner. */
+  /**
+   * The person who proposed the new owner. People who call {@link Group.takeOver} propose themselves, so this is then
+   * the id of the proposed owner.
+   */
   readonly by: PeerId;
   /** True if a former owner signed two conflicting handovers: this one, and the one that this device has accepted. */
   readonly isRival: boolean;
@@ -116,8 +119,9 @@ export interface Keeper {
   /** The name that this friend has chosen, if this device knows it. */
   readonly name?: string;
   /**
-   * True if the keeper has all messages and documents that this device has, and your latest files except
-   * {@link notKept}. You can go offline, and the others still get these.
+   * True if the keeper stores all of the group's messages and documents that this device has, and the files that you
+   * sent recently, except those listed in {@link notKept}. You can then go offline, and the other members can still
+   * fetch all of this from the keeper.
    */
   readonly hasAll: boolean;
   /**
@@ -131,33 +135,37 @@ export interface Keeper {
 export interface GroupEvent {
   /**
    * The kind of problem:
-   * - `invalid`: a message does not fit the schema, so it is not shown. Or your status in a document is no JSON.
+   * - `invalid`: a message does not fit the schema, so it is not shown. Or your presence state in a shared document,
+   *   such as your cursor, is not JSON.
    * - `two-faced`: a person signed two different messages with the same sequence number, or two conflicting handovers
    *   of the ownership. Members may disagree on which one they have.
    * - `proposal`: a `person` is proposed as the owner. See {@link Group.proposals}.
    * - `removed`: somebody removed this device.
-   * - `unheard`: this device is removing a `person`, or making one a reader, while members are offline who may have
-   *   seen messages or invites of that person that this device has not. Without a `person`, this device has changed the
-   *   owner while members are offline who may have seen changes of roles that it has not.
+   * - `unheard`: this device is removing a `person`, or making one a reader, while some members are offline. Messages
+   *   and invites of that person that only those members have seen stop counting. Without a `person`, this device has
+   *   changed the owner while some members are offline, which undoes changes of roles that only they have seen.
    * - `revoked`: messages or the admission of a `person` stopped counting because of a removal, whose author had not
    *   seen them. Making the person a reader has the same effect.
-   * - `removal-undone`: the removal of a `person` was overtaken, as by the removal of its author. The removed devices
-   *   get nothing new, and the node of a member who has the right removes them again. If the author had lost the role
-   *   for it, the person is back until somebody removes them again.
+   * - `removal-undone`: the removal of a `person` stopped counting because of a concurrent change, such as the removal
+   *   of the member who made it. The removed devices get no new messages or keys, and the node of a member who may
+   *   remove them does so again. But if the member who made the removal had lost the role that allows it, the person is
+   *   back until somebody removes them again.
    * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
    * - `not-linked`: another device of yours could not be let into this group.
-   * - `not-upgraded`: a device of a `person` has missed the group's upgrade, and this device, which was admitted after
-   *   it, cannot reach that one. A new invite link makes it follow. Or that device is online and does not follow, so it
-   *   needs an update of hearsay, and must remove nobody until then: see {@link Group.upgrade}.
-   * - `keeper`: a friend who stores messages for the group lost something, or gave something that members did not put
+   * - `not-upgraded`: a device of a `person` still uses the protocol version from before the group's upgrade. Either it
+   *   missed the upgrade, and your device, which joined afterwards, cannot reach it: a new invite link then makes it
+   *   upgrade. Or it is online and does not upgrade: it then needs an update of hearsay, and must remove nobody until
+   *   it has that update. See {@link Group.upgrade}.
+   * - `keeper`: a friend who stores messages for the group has lost data, or returned data that members did not store
    *   there.
-   * - `too-large`: shared data, or what you show in a document, are too large for others.
+   * - `too-large`: shared data, or your presence state in a document, are too large to send to other members.
    * - `not-saved`: this device cannot save a document, so the changes are gone when the app ends, unless others have
-   *   them. Or it is full, and stores fewer messages of others, or no more files.
-   * - `restored`: this node runs on a copy of its directory, such as a backup. Newer data are missing until a
-   *   member who has them is online.
+   *   them. Or this device's storage is full, so it stores fewer messages of others, or no more files.
+   * - `restored`: this node runs on a copy of its directory, such as a backup. Newer data are missing until a member
+   *   who has them is online.
    * - `bad-file`: a member sent other data than the requested file. This device asks other members.
-   * - `stopped`: this device can no longer read or write the group, so it has closed. `node.group` opens it anew.
+   * - `stopped`: this device can no longer read or write the group, so the group has closed. `node.group` opens it
+   *   anew.
    */
   readonly name:
     | 'invalid'
@@ -250,7 +258,10 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * update its display of {@link unread}.
    */
   markRead(): Promise<void>;
-  /** With the option `latest`: whether this device stores messages that are older than {@link history}. */
+  /**
+   * Whether this device stores messages that are older than those in {@link history}. That can happen if the group was
+   * opened with the option `latest`, which limits how many messages `history` starts with.
+   */
   readonly hasOlder: boolean;
   /**
    * Puts older messages ahead of {@link history}, for somebody who scrolls up. They are not new, so {@link messages$}
@@ -320,47 +331,58 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * removal covers all devices and backups of the person, and rotates the group key. An invite link of yours that let
    * the person in is revoked, too. Messages and invites of the person that this device has not seen stop counting for
    * everybody.
-   * @param id of the person, or of one of your own `devices`. With the id of this device, the call is {@link leave},
-   *   and deletes the group here. Your own `id` in `people` is that of your first device: on another device, passing it
-   *   removes that first device, or leaves with all devices if that one is no longer a member
+   * @param id the id of the person, or of one of your own `devices`. With the id of this device, the call is
+   *   {@link leave}, and deletes the group here. The group's list `people` identifies you by the id of your first
+   *   device. If you pass that id on another device, the call removes your first device or, if that is no longer a
+   *   member, makes all your devices leave
    * @param options.now With `false`, the call refuses while members are offline who may have seen more of the person's
-   *   messages. By default it goes ahead, after the event `unheard`
+   *   messages than this device has. By default it goes ahead, and the group first warns of those members with an event
+   *   named `unheard`
    * @param options.unfriend also ends your friendship with the person, as `node.pals.part` does. By default the
    *   friendship stays
    * @throws HearsayError `HEARSAY_REFUSED` for somebody whom you may not remove, `HEARSAY_NOT_A_MEMBER`,
-   *   `HEARSAY_OVERLOADED` after 127 removals (group protocol v3: with 1,024 on record), and with `now: false`
-   *   `HEARSAY_UNREACHABLE`, whose `value` has the names of the offline members
+   *   `HEARSAY_OVERLOADED` once this device has made 127 removals (in group protocol v3: while the membership log holds
+   *   1,024 of its removals), and with `now: false` `HEARSAY_UNREACHABLE`, whose `value` has the names of the offline
+   *   members
    */
   remove(id: PeerId, options?: { readonly now?: boolean; readonly unfriend?: boolean | undefined }): Promise<void>;
   /**
    * Gives a person another role. The owner names and demotes admins. The owner and admins can turn a member into a
-   * reader, and back. A new reader's messages that this device has not seen stop counting for everybody.
-   * @param options.now With `false`, the call refuses while members are offline who may have seen more messages of a
-   *   new reader, or a change of roles by another device of yours. By default it goes ahead
+   * reader, who may not write, and back. When a person becomes a reader, any of their messages that this device has not
+   * received yet become invalid, and are hidden from all members.
+   * @param options.now By default the call goes ahead even if members are offline. With `false`, it throws if an
+   *   offline member may have data that this device lacks and that the call would invalidate: messages of the person
+   *   who becomes a reader, or a change of roles made on another of your devices
    * @throws HearsayError `HEARSAY_NOT_SUPPORTED` in a group of protocol v1 or v2, `HEARSAY_REFUSED` if your role does
    *   not allow it, `HEARSAY_NOT_A_MEMBER`, `HEARSAY_OVERLOADED`, and with `now: false` `HEARSAY_UNREACHABLE`
    */
   setRole(id: PeerId, role: 'admin' | 'member' | 'reader', options?: { readonly now?: boolean }): Promise<void>;
-  /** The group's invite policy. {@link people$} emits when it changes. */
+  /**
+   * The setting for who may invite people to the group: `'members'` for everybody but readers, or `'admins'` for only
+   * the owner and the admins. When it changes, the stream of the group's people, {@link people$}, emits.
+   */
   readonly inviters: Inviters;
   /**
-   * As the owner, chooses who may invite. Links of those who lose the right let nobody in. Throws as {@link setRole}
-   * does.
+   * Sets who may invite people to the group. Only the owner may call it. If a person loses the right to invite, the
+   * invite links that they made stop working. Throws the same errors as {@link setRole}.
    */
   setInviters(inviters: Inviters, options?: { readonly now?: boolean }): Promise<void>;
   /**
-   * As the owner, makes this person the owner, for good. You become an admin. Changes of roles by your other devices
-   * that this one has not seen are lost. Throws as {@link setRole} does.
-   * @param options.now With `false`, the call refuses while members are offline who may have seen such a change. By
-   *   default it goes ahead, with the event `unheard`
+   * Permanently transfers ownership of the group to the person `id`. Only the owner may call it, and becomes an admin.
+   * If your other devices have changed roles, and this device has not received those changes yet, they are undone.
+   * Throws the same errors as {@link setRole}.
+   * @param options.now With `false`, the call throws while members are offline who may have received role changes that
+   *   this device lacks. By default it goes ahead, and the group emits a warning event, `unheard`, that names those
+   *   members
    */
   handOver(id: PeerId, options?: { readonly now?: boolean }): Promise<void>;
   /**
    * Proposes you as the owner, for a group whose owner is lost. Your own devices accept the proposal at once, and every
-   * other user can accept it by calling {@link follow}. Those who do lose the owner's changes of roles and of
-   * `inviters` that this device has not seen. Throws as {@link setRole} does.
+   * other user can accept it by calling {@link follow}. If the old owner has changed roles, or who may invite, and this
+   * device has not seen those changes, they are undone for everybody who accepts. Throws as {@link setRole} does.
    * @param options.now With `false`, the call refuses while members other than the owner are offline who may have seen
-   *   such a change. By default it goes ahead, with the event `unheard`
+   *   such a change. By default it goes ahead, and the group emits the event `unheard`, a warning that names those
+   *   members
    */
   takeOver(options?: { readonly now?: boolean }): Promise<void>;
   /** The people who are proposed as the owner. Ask your user about each. {@link people$} emits when they change. */

@@ -59,7 +59,8 @@ export interface GroupProtocol {
   /** True if a message sorts by its wall-clock time. Otherwise it has a Lamport timestamp beside that time. */
   readonly ordersByTime: boolean;
   /**
-   * Messages can be edited and taken back, and members go on replicating take-backs that the message log has dropped.
+   * True if messages can be edited and taken back. Members then also store and replicate each take-back after it has
+   * been dropped from the message log, since an offline member or a backup may still have the deleted message.
    */
   readonly hasEdits: boolean;
   /**
@@ -92,8 +93,9 @@ const loadLegacyRules = /* @__PURE__ */ lazily(async () =>
 );
 
 /**
- * Supplies the membership rules of group protocol v1 and v2. A caller that runs group cores synchronously imports that
- * code itself, and calls this in place of the asynchronous `load`.
+ * Registers the module with the membership rules of group protocol v1 and v2. Normally {@link GroupProtocol.load}
+ * imports that module on demand. Callers that cannot await an import, such as the simulator and tests, import the
+ * module statically and pass it to this function instead.
  */
 export function provideLegacyRules(code: typeof EarlierRules): void {
   legacyRules = code;
@@ -127,8 +129,8 @@ const V2: GroupProtocol = {
   load: loadLegacyRules,
   membership: (our, creator) => new legacyRules.V2MembershipLog(our, creator),
   messages: COUNTED_MESSAGES,
-  // Two replicas hold the membership statements. In an upgraded group, `more` has those from v1, which must arrive
-  // first because the v2 statements, in `roll`, build on them.
+  // Anti-entropy transfers these replicas first, in this order. `more` has the membership statements of v1, if the
+  // group was upgraded from v1. `roll` has those of v2, which build on them. `secrets` has the group's epoch secrets.
   firstReplicas: ['more', 'roll', 'secrets'],
   invitePurpose: 'group',
   isSuperseded: false,

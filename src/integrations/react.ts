@@ -91,7 +91,8 @@ export function useFile<T>(group: Group<T>, attachment: Attachment | undefined):
       stop();
       if (url !== undefined) URL.revokeObjectURL(url);
     };
-    // `attachment` is not in the dependency list, because each new message object has a new one for the same file.
+    // `attachment` is left out of the effect's dependencies, because every new object for a message has a new
+    // `attachment` object, even though the file is the same.
   }, [group, file, type]);
   return shown.file === file ? shown : NOTHING;
 }

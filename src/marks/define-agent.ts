@@ -15,7 +15,10 @@ export type PeekReaders = Readonly<Record<Path, (bowl: Bowl) => unknown>>;
 /** A poke that has passed its schema: one case for each mark. */
 export type Poked<P> = { readonly [M in keyof P]: { readonly mark: M; readonly data: OutputOf<P[M]> } }[keyof P];
 
-/** An agent as {@link defineAgent} takes it. Its other handlers are those of any agent. */
+/**
+ * The argument of {@link defineAgent}: an agent that declares a schema for each poke and a function for each peek. All
+ * handlers except `onPoke` and `onPeek` are the same as in an ordinary `Agent`.
+ */
 export interface AgentDefinition<P, R> extends Omit<Agent, 'onPoke' | 'onPeek'> {
   readonly pokes?: P;
   readonly peeks?: R & PeekReaders;

@@ -165,8 +165,10 @@ class Writer {
   readonly #path: (string | number)[] = [];
 
   /**
-   * Encodes a value as CBOR, leaving `headroom` free bytes before it, and passes the bytes to the callback `take`. They
-   * are valid only until `take` returns, unless its argument `isLent` is true: then `take` owns their pooled buffer.
+   * Encodes a value as CBOR, leaving `headroom` free bytes before it, and passes the result to the callback `take`.
+   * Normally the result is in a buffer that the encoder reuses, and is valid only until `take` returns. If the value
+   * outgrew that buffer, the result is in one from the buffer pool: `take` is then called with `isLent` set to true,
+   * and owns that buffer.
    */
   encode(
     value: unknown,

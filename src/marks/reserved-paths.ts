@@ -1,7 +1,8 @@
 /** The reserved paths and marks of the gossip wrapper, named as in Urbit's /lib/gossip. Sans-I/O. */
 
 /**
- * The longest subscription path, in bytes of UTF-8 (our choice). That is four times the 64 bytes that a name may have.
+ * The longest subscription path, in bytes of UTF-8 (our choice). That is four times the 64-byte limit on the name of a
+ * topic, an agent or a mark.
  */
 export const MAX_PATH_BYTES = 256;
 

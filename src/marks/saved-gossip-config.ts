@@ -24,9 +24,10 @@ export function fromSaved(saved: unknown): unknown {
 }
 
 /**
- * The values of the gossip config's field `pass` (the first three), and those of `hear` and `tell` (the rest), each
- * from least to most permissive. If two of the user's devices write a field concurrently, the less permissive value
- * wins. Labels, and values from newer releases, rank below all listed values.
+ * Ranks the values of the gossip config's fields from least to most permissive. If two of the user's devices write a
+ * field concurrently, the less permissive value wins. The first three values are for `pass` (proxy passing), and the
+ * rest for `hear` and `tell`. Any value that is not listed ranks lowest, such as a label of pals like `family`, or a
+ * value that a newer release has introduced.
  */
 const BY_PERMISSIVENESS: readonly unknown[] = ['stem', true, false, 'mutuals', 'targets', 'pals', 'anybody'];
 

@@ -19,7 +19,7 @@ export type InputOf<S> = S extends StandardSchemaV1
     ? Output
     : never;
 
-/** The type of the data that you hear: the schema's output. */
+/** The type of a message's data as the receiving app gets them, after validation: the output type of the schema `S`. */
 export type OutputOf<S> = S extends StandardSchemaV1
   ? StandardSchemaV1.InferOutput<S>
   : S extends (value: unknown) => infer Output

@@ -22,9 +22,9 @@ export type CheckedToSend =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * To learn whether a schema needs some input values, it is run again without them. This is the most such trials for one
- * message (our choice). They can check 512 fields if every one turns out to be needed, or thousands if only dozens are.
- * Each trial runs the schema up to twice.
+ * The most trials for one outgoing message (our choice). A trial leaves out a set of the message's fields and runs the
+ * schema again, up to twice, to learn whether those fields affect its output. If they do, the set is halved and each
+ * half is tried. So the limit is enough for 512 fields if all affect the output, or for thousands if only dozens do.
  */
 const MAX_TRIES = 1_024;
 /**
@@ -48,10 +48,14 @@ interface Part {
   readonly depth: number;
   readonly given: unknown;
   /**
-   * Given an output of the schema, returns the value at the path (keys and indexes) that this value has in the input.
+   * Finds the counterpart of this input value in a result of running the schema. For example, if this value is
+   * `input.items[2]`, the function returns `output.items[2]`.
    */
   readonly at: (output: unknown) => unknown;
-  /** The schema's result for this input value: the value at the same path in the schema's output. */
+  /**
+   * Validating the outgoing data against their schema returns a parsed copy of them. This is the value in that copy
+   * that corresponds to this field or item: the one under the same keys and indexes.
+   */
   readonly made: unknown;
   /**
    * True if the schema's output lacks or changes this input value, or anything nested in it. Only such values are
@@ -60,12 +64,14 @@ interface Part {
   readonly isInDoubt: boolean;
   isRead?: true;
   /**
-   * The value to send at this position of the app's data: the app's own value, `null`, or {@link LEFT_OUT} to omit it.
+   * The value to send to peers in place of this field or array item of the app's data. It is the original value if the
+   * schema needs that, `null` if the schema only requires some value to be present, or the sentinel {@link LEFT_OUT} if
+   * the value can be omitted.
    */
   sent: unknown;
   /**
-   * The fields or items of this input value. They are listed on demand, since a field that the schema never reads may
-   * be huge.
+   * If this part of the outgoing data is an object or an array, its fields or elements. The list is built only when it
+   * is needed, since the data may contain a huge value that the schema never reads.
    */
   members?: readonly Part[];
 }
@@ -114,15 +120,17 @@ function reduce(schema: Schema, root: Part): Part | undefined {
     return validate(schema, data);
   };
   /**
-   * Runs the schema with `other` in place of the input values `parts`. If the output stays the same, `other` is sent in
-   * their place.
+   * Tests whether some values in the outgoing data (`parts`) affect the schema's output, by running the schema with
+   * each of them omitted or set to `null`, as `other` specifies. If the output stays the same, that change is also made
+   * to the data that will be sent.
    */
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
-    // Some outputs, such as a timestamp that the schema adds, differ between runs even for equal input. To recognise
-    // and ignore them, run the schema once more on the app's original data. This control run comes last: if the clock
-    // has advanced since the first run, it has done so for the control run, too.
+    // The output for the reduced data is about to be compared with the earlier output for the app's original data. Some
+    // values, such as a timestamp that the schema adds, differ between runs even for equal input. To find and ignore
+    // them, run the schema on the original data a second time. Do so after the run on the reduced data: if the clock
+    // had advanced by that run, the two outputs for the original data then differ as well.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
@@ -140,11 +148,11 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   };
   let tries = 0;
   /**
-   * Finds the fields of the outgoing data that the schema does not need, by bisection, and leaves them out. A field
-   * that only has to be present is sent as `null`.
-   * @param sets the values to try, grouped by field, since one field has a value in each item of an array
-   * @returns a value that could not be decided, if there is one: the limit on runs of the schema was reached, or its
-   *   outputs with and without the value could not be compared
+   * Finds, by bisection, the fields of the outgoing data that do not affect the output of the mark's schema, and omits
+   * them from the message. If the schema requires a field but ignores its value, the field is sent as `null`.
+   * @param sets the values to try omitting, grouped by field. For example, all values of `rows[i].name` form one set
+   * @returns a value for which it remains unknown whether the schema needs it, if there is one. That happens if the
+   *   schema has been run too often for this message, or if its outputs with and without the value cannot be compared
    */
   const leaveOut = (sets: readonly (readonly Part[])[]): Part | undefined => {
     if (sets.length === 0 || (tries += 1) > MAX_TRIES) return sets[0]?.[0];
@@ -173,15 +181,19 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   return undefined;
 }
 
-/** Whether the schema reads this input value, and outputs another value at its position. */
+/**
+ * Takes one value within the data that the app wants to send, such as a field. Returns whether the message's schema
+ * reads that value during validation, and the schema's output also has a value at the same path.
+ */
 function isReplaced({ isRead, made }: Part): boolean {
   return isRead === true && made !== undefined;
 }
 
 /**
- * Groups values of the outgoing data into sets, so that one run of the schema without a whole set can show that none of
- * its values is needed. With `isSingly`, each value is a set of its own. Otherwise a set holds the same field of all
- * items of an array, such as every `rows[i].name`.
+ * Groups the values in an outgoing message into sets, to test which of them can be stripped. A whole set is tested at
+ * once: if the message's schema parses the message to the same result without the set, none of its values has to be
+ * sent. With `isSingly`, each value is a set of its own. Otherwise a set holds the same field from the items of an
+ * array, such as every `rows[i].name`.
  */
 function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
   const sets = new Map<unknown, Part[]>();
@@ -203,8 +215,9 @@ function unreadParts(schema: Schema, root: Part): readonly Part[] {
   // comparison reads every field of the output, so the copy records those fields as read, too.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
-    // The schema's output may have parts that cannot be inspected, such as functions. These may hold on to an input
-    // object of which the schema has read no field yet, so in that case no field is stripped from such an object.
+    // Fields of the input that the schema never read are stripped before sending. But the schema's output may contain
+    // values that cannot be inspected, such as a closure that reads an input object later. If it does, strip fields
+    // only from objects of which the schema has already read at least one field.
     comparison === 'same' || members.some(({ isRead }) => isRead)
       ? members.flatMap((part) => (part.isInDoubt && !part.isRead ? part : unreadIn(part)))
       : [];
@@ -256,7 +269,10 @@ function toSend({ given, sent, members }: Part): unknown {
     : Object.fromEntries(members.map(({ key }, i) => [key, values[i]] as const).filter(([, value]) => isSent(value)));
 }
 
-/** Whether the schema's output has each value of the data at the same path, which is the common case. */
+/**
+ * Whether validating `data` against a schema dropped and changed nothing: every value nested in `data` appears under
+ * the same keys and indexes in `output`, the value that the schema returned. This is the common case.
+ */
 function isPreserved(data: unknown, output: unknown): boolean {
   if (data === undefined || Object.is(data, output)) return true;
   if (!isContainer(data) || typeof output !== 'object' || output === null) return false;

@@ -62,7 +62,10 @@ export interface App extends AsyncDisposable {
 /** A received or forwarded rumor: one case per mark, and `gossip-unknown` for a rumor that the app cannot read. */
 export type HeardRumor<S extends MarkSchemas> =
   { [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> }[MarkOf<S>] | Rumor<'gossip-unknown', UnknownData>;
-/** A published rumor with the data as the agent gave them, and whom it was sent to. */
+/**
+ * A rumor that this app has published, with the subscribers to which it was sent. Its `data` are the value that the
+ * agent passed in, so they have the input type of the mark's schema, and not the type that the schema parses them to.
+ */
 export type PublishedRumor<S extends MarkSchemas> = {
   [M in MarkOf<S>]: Rumor<M, MarkInput<S, M>> & Publication;
 }[MarkOf<S>];
@@ -170,7 +173,10 @@ const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'inva
 /** Implements `App`, `GossipApp` and `ObjectApp`. For an agent without gossip, the rumor streams never emit. */
 export class RunningApp implements App {
   readonly name: string;
-  /** Whether this handle controls the flooding of a group's messages. All other handles control an agent. */
+  /**
+   * True if there is no agent behind this handle, because it stands for a group's broadcast: the in-memory flooding
+   * that carries that group's messages.
+   */
   readonly isGroup: boolean;
   /**
    * The object behind `app.call`, with one function for each replicated method of the object that `withGossip` wraps.
@@ -317,8 +323,9 @@ export class RunningApp implements App {
   }
 
   /**
-   * Emits a report of the agent runtime on the matching stream. RxJS catches a subscriber's exception, so a subscriber
-   * cannot harm the agent.
+   * Handles a notification from the agent runtime, such as a published or received rumor or a change of the config:
+   * updates the app's counters, and emits it on the app's Observable for that kind of notification. RxJS catches a
+   * subscriber's exception, so a subscriber cannot harm the agent.
    */
   report(report: Report): void {
     switch (report.type) {
@@ -384,7 +391,10 @@ export class RunningApp implements App {
     this.#host.rumors(this.name)?.trace(this.#traces.observed ? (step) => this.#traces.next(step) : undefined);
   }
 
-  /** Emits an event. Of those that a peer can cause by the thousand, only the 1st, 2nd, 4th, 8th … is emitted. */
+  /**
+   * Emits an event to the app. A peer can trigger some events, such as `bad-payload`, with every message that it sends.
+   * These are counted for each event name and peer, and only the 1st, 2nd, 4th, 8th … occurrence is emitted.
+   */
   #reportEvent(event: AgentEvent): void {
     if (event.name === 'incomplete' && this.#isStarted) this.#stickyEvents[0] = event;
     if (event.name === 'complete') this.#stickyEvents.length = 0;
@@ -393,7 +403,10 @@ export class RunningApp implements App {
       (this.#isStarted ? this.#events : this.#startEvents).next(count === 1 ? event : { ...event, count });
   }
 
-  /** Marks the agent's start as over: {@link events$} does not replay later events to new subscribers. */
+  /**
+   * Records that the agent has finished starting. {@link events$} replays the events emitted during startup to late
+   * subscribers, but does not replay those emitted after this call.
+   */
   started(): void {
     this.#isStarted = true;
     this.#startEvents.complete();

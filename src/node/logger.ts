@@ -13,11 +13,14 @@ import type { RunningApp } from './app-handle.ts';
 
 export type LogFields = Readonly<Record<string, string | number | boolean>>;
 
-/** Takes fields and a text, as the loggers of pino do. Its errors are not caught. */
+/**
+ * The logger that an app gives to a node. Each method takes an object of structured fields and a message, as in the
+ * logging library pino. The node does not catch exceptions that these methods throw.
+ */
 export interface Logger {
-  /** Called for each rumor. */
+  /** Logs at the debug level. It is called when an app publishes, receives or forwards a rumor. */
   debug(fields: LogFields, text: string): void;
-  /** Called for links, pals and dials. */
+  /** Logs routine events of the node, such as changes of its links and pals, and its attempts to dial peers. */
   info(fields: LogFields, text: string): void;
   /** Called for faults and refusals of other peers, and for dropped rumors. */
   warn(fields: LogFields, text: string): void;

@@ -103,8 +103,8 @@ export interface NodeOptions {
    */
   readonly bootstrap?: readonly string[];
   /**
-   * Whether to dial strangers that other peers introduce, for agents that hear or tell anybody. If not, others can
-   * still learn of each other through this node.
+   * Whether to dial unknown peers that other peers introduce to this node. This matters for gossip apps whose `hear` or
+   * `tell` policy is `anybody`. With `false`, this node still introduces other peers to each other.
    * @defaultValue true
    */
   readonly discover?: boolean;
@@ -142,7 +142,11 @@ export interface NodeOptions {
   readonly transports?: readonly Transport[];
   /** Time and timers, for tests. */
   readonly clock?: Clock;
-  /** Logs events by peer, topic and reason. A pino logger fits. @defaultValue none */
+  /**
+   * Receives a log line for each event of the node and its apps, with fields such as the peer, the topic and the reason
+   * for a failure. A logger of the `pino` package can be passed as it is.
+   * @defaultValue none
+   */
   readonly logger?: Logger;
 }
 

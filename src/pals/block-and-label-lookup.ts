@@ -13,7 +13,8 @@ import type { PeopleLookup } from './pals-handle.ts';
 export function trustOf(peek: (path: string) => unknown, known: Pick<PeopleLookup, 'devicesOf' | 'isOurs'>): Trust {
   const devicesOf = (peer: PeerId): readonly PeerId[] => [...new Set([peer, ...known.devicesOf(peer)])];
   const labelsOf = (device: PeerId): readonly string[] => (peek(`/labels/${device}`) as string[] | undefined) ?? [];
-  // `isOurs` is evaluated last because it is slow: it searches all groups for the user's devices.
+  // `known.isOurs` tells whether a peer is one of the user's own devices. It is slow, since it searches all groups, so
+  // both conditions below evaluate it last.
   return {
     isBlocked: (peer) => devicesOf(peer).some((device) => peek(`/blocked/${device}`) !== false) && !known.isOurs(peer),
     hasLabel: (peer, label) => devicesOf(peer).some((device) => labelsOf(device).includes(label)) || known.isOurs(peer),

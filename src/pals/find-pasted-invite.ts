@@ -47,8 +47,9 @@ export function findLinks(pasted: unknown): readonly FoundLink[] {
 
 function linkOf([, version = '0', text = '', parameter]: RegExpMatchArray): FoundLink {
   const words = text.split(/\s+/);
-  // In a supported link, the signed invite is the last query parameter, so no `&` follows it. If the matched text ends
-  // at an `&`, the characters since its last whitespace cannot be part of the invite, and are dropped.
+  // A pasted invite link may be broken across lines, so `words` has the whitespace-separated pieces of text that follow
+  // its `&i=`. In a supported link, `i` is the last query parameter, so no `&` follows its value. If the last piece is
+  // directly followed by an `&`, it is therefore not part of that value, and is dropped.
   if (parameter === '&') words.pop();
   return { version: Number(version.replace(/\s/g, '')), candidates: joined(words.flatMap(pieces)) };
 }

@@ -143,9 +143,10 @@ export function useInvite(
 }
 
 /**
- * Returns the effects that end the invites that match the filter.
- * @param isLeft true if this node has left the invites' group, whose name may now be reused. The invites then stay,
- *   with `group: null`, so that redeemers learn that the inviter has left. If false, the invites are deleted
+ * Returns the effects that invalidate the saved invites that match the filter.
+ * @param isLeft true if this node has left the group that the invites lead into. They then stay saved, so that a
+ *   newcomer who uses one is told that the inviter has left. Their `group` is set to `null`, since another group may
+ *   now take the same local name. If false, the invites are deleted
  */
 export function endInvites(
   saved: ReadonlyMap<string, unknown>,

@@ -163,9 +163,9 @@ export class Invites {
   }
 
   /**
-   * Implements `node.pals.redeem`.
-   * @param isForGroup true if the caller goes on to join the invite's group. Only then is a guest link, which creates
-   *   no friendship, accepted
+   * Implements `node.pals.redeem`: connects to the node that made an invite link, and presents the link's token.
+   * @param isForGroup true if the caller will next join the group to which the link invites. Some links admit their
+   *   holder to a group without making the holder and the inviter pals. Such a link is rejected unless this is true
    */
   async redeem(link: string, isForGroup = false): Promise<PeerId> {
     const { inviter, addresses, token, isGuest = false, group } = parseInvite(link, this.port.now());

@@ -49,8 +49,9 @@ export type PalsCommand =
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
   /**
-   * Ends the invites that match `which`. They are deleted, unless `isLeft` says that this node has left their group:
-   * then they stay saved, so that a redeemer can be told why the invite no longer works.
+   * Revokes the invites that match the filter `which`. Normally they are deleted. `isLeft` is true if they are invites
+   * to a group that this node has left: then they stay saved, so that a peer who tries to redeem one can be told that
+   * the inviter has left.
    */
   | { readonly type: 'end'; readonly which: InviteFilter; readonly isLeft: boolean }
   | { readonly type: 'redeem' | 'redeem-as-guest'; readonly peer: PeerId; readonly token: Uint8Array };

@@ -46,15 +46,19 @@ const LINKS = '/links';
  * That agent refuses only if the node is overloaded.
  */
 const LINKS_RETRY_MS = 60_000;
-/** The refusal reasons that mean that the inviter did not process the poke. */
+/**
+ * The errors with which a request to redeem an invite fails when the inviter has not processed it. They do not mean
+ * that the inviter rejected the invite.
+ */
 const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
 
 /**
  * The pals agent, of which each node runs one.
  *
  * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>`, `/lists`,
- * `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, a map from peer to boolean from `/receipts`, this
- * node's invites from `/invites`, and one of them from `/invite/<token in hex>`.
+ * `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, this node's invites from `/invites`, and one of
+ * them from `/invite/<token in hex>`. `/receipts` has a map from each peer that has answered this node's `hey` to
+ * whether it acknowledged (`true`) or refused (`false`) it.
  */
 export class PalsAgent implements Agent {
   readonly open: Required<Agent>['open'] = { pokes: [GESTURE, HELLO, REDEEM] };
@@ -217,7 +221,8 @@ export class PalsAgent implements Agent {
     const { our, src, saved, now } = bowl;
     if (src === our) return [refuse('self')];
     const { by = [], isGuest = false } = inviteOf(saved, token) ?? {};
-    // A peer that was dropped after its redemption cannot come back with the same invite.
+    // If this peer became a pal through this invite, and the user has unfriended it since, it cannot use the same
+    // invite to become a pal again.
     if (by.includes(src) && !isGuest && !this.#graph(bowl).friends.isAdded(src)) return [refuse('invite-used')];
     const used = useInvite(saved, token, src, now);
     if (typeof used === 'string') return [refuse(used)];

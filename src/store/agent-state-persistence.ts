@@ -42,8 +42,9 @@ export class AgentNumbers {
   read(agent: string, value: Uint8Array): void {
     const [number] = value;
     this.#numbers.set(agent, number);
-    // Database schema 1 did not store the number by which the seen-log refers to an agent. The agent gets one with its
-    // next commit.
+    // To save space, the seen-log identifies each agent by a one-byte number instead of its name. An agent that last
+    // ran under version 1 of the database format has no such number on disk. One is assigned and saved when the agent
+    // next commits changes.
     if (number === undefined) return;
     this.#written.add(agent);
     this.#last = Math.max(this.#last, number);
@@ -79,8 +80,8 @@ export class AgentNumbers {
   }
 
   /**
-   * Notes that the database was wiped, as a browser may do. The number by which the seen-log refers to each agent must
-   * then be written again.
+   * Notes that the database was wiped, as a browser may do. The seen-log identifies each agent by a number instead of
+   * its name. That mapping from names to numbers was stored in the database, so it must be written again.
    */
   lost(): void {
     this.#written.clear();

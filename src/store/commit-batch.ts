@@ -17,8 +17,9 @@ export interface BatchPort {
   /** Adds packed id records to the seen-set in RAM. */
   remembered(records: Uint8Array): void;
   /**
-   * A 16-bit hash of the peer that sent a rumor. A flooded seen-set uses these hashes to evict the ids of the peer that
-   * sent the most. See seen/sender-hashes-for-fair-eviction.ts.
+   * Returns a 16-bit hash of the id of the peer that sent a rumor. The seen-set stores it with the rumor's id, so that
+   * when the set is full of recent ids, it can evict those of the peer that sent the most. See
+   * seen/sender-hashes-for-fair-eviction.ts.
    */
   tagOf(peer: PeerId | undefined): number;
 }
@@ -26,7 +27,10 @@ export interface BatchPort {
 const NONE: readonly never[] = [];
 const NO_IDS = new Uint8Array(0);
 
-/** The allocator for the seen-set records of group commits, which live only until they are written. */
+/**
+ * Allocates the short-lived buffers in which new entries of the seen-set are encoded. Each buffer is needed only until
+ * that turn's changes are written to the journal.
+ */
 const slab = new Slab();
 
 export class CommitBatch {
@@ -36,7 +40,10 @@ export class CommitBatch {
    * The changes of the agent that was last added to this batch, cached because most of a batch belongs to one agent.
    */
   #last: AgentChanges | undefined;
-  /** The commit callback of each event in this batch. `place` is the index of the event's rumors in `#rumors`. */
+  /**
+   * For each event in this batch, the callback to call once the write to the journal has succeeded or failed. `place`
+   * is the index of that event's rumors in the batch's list of rumors (`#rumors`), or `undefined` if it has none.
+   */
   readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
   readonly #rumors: JournalRecord['rumors'][number][] = [];
   /**
@@ -82,8 +89,9 @@ export class CommitBatch {
       at += ID_RECORD_BYTES;
     }
     this.#port.remembered(bytes);
-    // Each id record has a hash of the peer that sent the rumor. The seen-set in RAM has read these hashes now, so
-    // erase those that must not reach the disk, where they could reveal a rumor's author.
+    // Each id record has a hash of the peer that sent the rumor, and the seen-set in RAM has just read these hashes.
+    // Before the records go to disk, erase the hash of each rumor whose sender must stay hidden, as with proxy passing,
+    // since the sender could reveal the rumor's author.
     entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
   }
 
@@ -95,7 +103,10 @@ export class CommitBatch {
     };
   }
 
-  /** Calls every commit callback. @param rumorsAt the positions of the rumors, as the journal returned them */
+  /**
+   * Reports the outcome of writing this batch to the journal, by calling the callback of each event in the batch.
+   * @param rumorsAt for each event that logged rumors, the position in the journal at which they were written
+   */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {
     if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
     for (const { done, place: index } of this.#callbacks) {

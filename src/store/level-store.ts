@@ -456,18 +456,22 @@ export class LevelStore implements Store {
     }
   }
 
-  /** Verifies a value's checksum, and caches the value if it is an agent's. @param value `undefined` for a deletion */
+  /**
+   * Verifies the checksum of a value that was read from the database or the journal. If the value is part of an agent's
+   * stored state, also updates the in-memory copy of that state.
+   * @param value `undefined` if the key was deleted
+   */
   #loadValue(key: Uint8Array, value: Uint8Array | undefined): void {
     const plain = value && checkedValue(key, value, 'a saved value');
     if (kindOf(key) === 'agents') this.#states.add(key, plain);
   }
 
   /**
-   * Replays the journal.
+   * Reads the journal at startup, to replay the changes that the database lacks and to locate the stored rumors. All
+   * three parameters are positions in the journal.
    * @param checkpoint the checkpoint that is saved in the database. New records are written at or after this position
    * @param from changes are replayed from this position on, since the database has all earlier ones
-   * @param needed the position from which the journal is read. Earlier records hold neither changes to replay nor
-   *   rumors
+   * @param needed where reading begins. Earlier records hold neither changes to replay nor rumors
    * @returns the number of corrupt bytes
    */
   async #loadJournal(checkpoint: number, from: number, needed: number): Promise<number> {

@@ -39,8 +39,9 @@ export interface TimerChange {
 }
 
 /**
- * An update of the seen-set. It is merged with the id's entry: the higher hop count wins, and the flags `delivered` and
- * `relayed` are never cleared. Pass only updates that change the entry, since each update takes a record on disk.
+ * An update of one rumor's entry in the seen-set. It is merged with the existing entry: the higher hop count wins, and
+ * the flags `delivered` (the agent has received the rumor) and `relayed` (this node has published or forwarded it) are
+ * never cleared. Pass the store only updates that change the entry, since each one is written to disk.
  */
 export interface Remembered extends Seen {
   readonly id: RumorId;
@@ -83,8 +84,9 @@ export interface RumorPart {
    */
   readonly offset: number;
   /**
-   * The first two bytes of the rumor log entries that one `append` wrote, as a little-endian number. They tell whether
-   * the entries begin with a checkpoint, so recovery finds the newest checkpoint without reading them all.
+   * The first two bytes of the data that one call of `Store.append` added to an agent's rumor log, as a little-endian
+   * number. They show whether those data begin with a checkpoint (a snapshot of the rumor table), so recovery can find
+   * the newest checkpoint without reading the whole log.
    */
   readonly head: number;
 }
@@ -115,8 +117,8 @@ export interface Store {
   /** Reads single values that an agent has saved. @returns `undefined` for each missing key */
   readValues(agent: string, keys: readonly string[]): Promise<readonly (Uint8Array | undefined)[]>;
   /**
-   * Looks a rumor id up in the seen-set in RAM. Includes everything passed to `markSeen` and `append`, even if its
-   * write failed.
+   * Looks a rumor id up in the seen-set in RAM. An id is found as soon as it has been added, with {@link markSeen} or
+   * as part of the changes given to {@link append}, even if writing it to disk has failed.
    */
   seen(id: RumorId): Seen | undefined;
   /** Whether the seen-set has the binary id at offset `at`. The first 16 bytes of the id are enough. */
@@ -135,9 +137,9 @@ export interface Store {
   /** Reads bytes of a rumor log at a journal position. `done` gets `undefined` if their segment was dropped. */
   readRumor(position: number, bytes: number, done: (record: Uint8Array | undefined) => void): void;
   /**
-   * Set while the journal, which holds the rumor logs, has more segments than `limits.maxPayloadWindowBytes` needs.
-   * Everything before this journal position can be dropped, once the caller has appended again the rumors that are
-   * still needed.
+   * The position before which the journal should be truncated, or `undefined` while the journal is within its size
+   * limit, which follows from the node's option `limits.maxPayloadWindowBytes`. Rumors are stored in the journal, so
+   * before truncating it, the caller must append again any rumors from before this position that it still needs.
    */
   readonly rumorsToDrop: number | undefined;
   /**
@@ -174,9 +176,10 @@ export interface Store {
    */
   append(changes: EventChanges, done: CommitCallback): void;
   /**
-   * Starts the pending group commit now, without waiting for the end of the turn. In a node's own directory the commit
-   * is on disk when this method returns, unless it has more than 1 MiB or must be synced to survive a power cut
-   * (`durability: 'power'`).
+   * Starts writing the pending changes to the journal now, without waiting for the end of the turn. Does nothing if an
+   * earlier write is still in progress. If the journal is kept in files (the option `dir` in Node), the write is
+   * normally synchronous, and so complete when this method returns. It finishes later if it has more than 1 MiB, if it
+   * must be synced to survive a power cut (`durability: 'power'`), or if the database is being reopened.
    */
   commit(): void;
   /** Resolves when everything appended so far is on disk or has failed. */

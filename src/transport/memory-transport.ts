@@ -269,7 +269,11 @@ class MemoryConnection implements Connection {
     this.#other.#break('lost');
   }
 
-  /** Delivers the messages that have arrived, unless this end is paused, its host is stalled, or nobody listens. */
+  /**
+   * Delivers the messages that have arrived at this end of the connection. It delivers nothing while this end is paused
+   * or has no listener, or while the in-memory network simulates that this end's node has stopped reading from all its
+   * connections.
+   */
   read(): void {
     while (
       this.#arrived > 0 &&
@@ -323,8 +327,8 @@ class MemoryConnection implements Connection {
   }
 
   /**
-   * Calls `onClose` once. Also runs after `listen`, because the listener may be attached after the connection has
-   * closed.
+   * Tells the connection's listener that the connection has closed, by calling its `onClose` at most once. If no
+   * listener is attached yet, this does nothing, and attaching one later calls this method again.
    */
   #reportClose(): void {
     if (this.#closeReported || this.#listener === undefined || this.#closeReason === undefined) return;

@@ -85,11 +85,12 @@ export function gossipConfig(given: unknown, maxHops: number, hopsToPass: number
 }
 
 /**
- * Validates a change of the config. Fields that are missing or `undefined` stay out of the result.
+ * Validates a change of the gossip config. Fields that are missing or `undefined` stay out of the result.
  * @param current the config to change
- * @param code the config that the app passed to `withGossip`. Under `pass: 'stem'`, this node's messages start with its
- *   `hops`, and not with the user's
- * @param hopsToPass the least `hops` with which `pass` may be on
+ * @param code the config that the app passed to `withGossip`, without the user's later changes. With `pass: 'stem'`,
+ *   the mode of proxy passing in which this node's own messages always go through another peer first, those messages
+ *   start with `code.hops` as their hop limit. So that value must reach `hopsToPass` as well
+ * @param hopsToPass the lowest hop limit (`hops`) with which proxy passing may be turned on
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the field, the rule and the value
  */
 export function configChange(
@@ -115,8 +116,9 @@ function configFields(given: unknown, maxHops: number): Partial<GossipConfig> {
 }
 
 /**
- * Throws if proxy passing (`pass`) is on while the hop limit is below `least`.
+ * Throws if the config turns proxy passing (`pass`) on, but its hop limit (`hops`) is too low for that.
  * @param change the fields that are being changed, so that the error can blame either `hops` or `pass`
+ * @param least the lowest hop limit with which proxy passing is allowed
  */
 function expectRoomToPass(
   change: Partial<GossipConfig>,

@@ -65,13 +65,16 @@ export class GossipRun {
   readonly #intake: RumorValidator;
   readonly #unreadableHeld: readonly string[];
   /**
-   * An optimisation that saves looking a rumor up in the seen-set twice, on arrival and again on delivery to the agent.
+   * A token that saves looking a rumor up in the seen-set twice: when it arrives, and again when it is delivered to the
+   * agent. Only the identity of this empty object matters.
    *
-   * This empty object works like a version number of the seen-set. It is replaced whenever the gossip core handles an
-   * input that might mark as seen a rumor which has arrived but is not delivered yet. A new rumor stores the object on
-   * arrival, and needs no second lookup if this field still holds the same object on delivery. Two frequent inputs do
-   * not replace it: receiving a rumor, and publishing one. The ids of published rumors go into the short list
-   * `#published` instead, which is checked on delivery; the object is replaced when that list is full.
+   * A rumor that is new on arrival is tagged with the current token. The token is replaced whenever the gossip core
+   * handles an input that might add such a waiting rumor to the seen-set. So a rumor whose tag is still the current
+   * token on delivery needs no second lookup.
+   *
+   * Two frequent inputs leave the token as it is: receiving a rumor, and publishing one. The ids of published rumors go
+   * into the short list `#published` instead, which is checked on delivery. When that list is full, it is emptied, and
+   * the token is replaced.
    */
   #since: object = {};
   #published: RumorId[] = [];
@@ -275,8 +278,8 @@ export class GossipRun {
     const effects = bowl.check(given);
     const routed = routeEffects(effects, this.#settings, this.config, bowl, serving);
     const refusal = effects.find(isRefusal);
-    // If the handler refuses the poke or watch, all its other effects are dropped, so the gossip core must not see
-    // them.
+    // If the wrapped agent refuses the poke or watch, all its other effects are dropped. Return before they reach the
+    // gossip state machine, whose changes cannot be undone.
     if (refusal !== undefined) return [refusal];
     const ahead = own?.(bowl) ?? [];
     if (ahead.some(isRefusal)) return ahead;
@@ -297,9 +300,9 @@ export class GossipRun {
   }
 
   /**
-   * Handles `app.publish`, which is refused while the hop limit is 0, since the message would go nowhere. By contrast,
-   * a message that an agent's handler returns is then dropped silently, because a refusal would also cancel that
-   * handler's other effects.
+   * Handles a call of `app.publish`. While the hop limit is 0, the call fails, since its message would reach no peer.
+   * An agent can also publish by returning a message from a handler. With a hop limit of 0, such a message is dropped
+   * without an error, because failing would also cancel the other effects that the handler returned.
    */
   #publish(message: Effect, bowl: Bowl): Effects {
     if (bowl.src !== bowl.our) return refuse('forbidden');
@@ -350,7 +353,10 @@ export class GossipRun {
     return news.map((event) => ({ type: 'report', report: { type: 'event', event } }));
   }
 
-  /** Delivers a rumor to the inner agent, and reports it to the app. */
+  /**
+   * Passes a rumor to the `onAgent` handler of the agent that `withGossip` wraps, and reports it for the stream
+   * `received$` of the app's handle.
+   */
   #deliver(
     id: RumorId,
     { mark, data, by }: ShownData,
@@ -380,9 +386,9 @@ export class GossipRun {
   }
 
   /**
-   * Delivers a rumor to the inner agent in an event of its own, after the event in which the rumor arrived. That is
-   * done for a rumor that was passed to this node as a proxy, and for one whose mark this version of the app does not
-   * know.
+   * Delivers a rumor to the app's agent, which `withGossip` wraps, in a separate event after the one in which the rumor
+   * arrived. Two kinds of rumor are delivered this way: one that this node received during the random walk of proxy
+   * passing, and one whose mark this version of the app does not know.
    */
   #deliverLate(fact: Fact, bowl: Bowl): Effects {
     const { id } = fact;

@@ -4,8 +4,9 @@ import type { StaticSettings } from './effects/wrapped-agent-effect-router.ts';
 import type { CheckedObject } from './object/options.ts';
 
 /**
- * One run of a wrapped app, from a start to the next stop or restart: the handlers that both kinds of run implement,
- * among friends (`GossipRun`) and in a group.
+ * The event handlers of an app that `withGossip` wraps. An instance lasts from the app's start until it stops or
+ * restarts. `GossipRun` implements them for an app that gossips among friends, and the node supplies another
+ * implementation for an app that runs in a group.
  */
 export interface WrappedRun {
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects;
@@ -30,8 +31,9 @@ export interface Wrapped {
 }
 
 /**
- * For each app that runs in a group, a factory for the handlers that replace those of gossip among friends
- * (`GossipRun`). The map's key is `bowl.run`, a token that lasts until the agent stops or restarts, and that other
- * wrappers leave unchanged.
+ * Lets the node run an app that was made with `withGossip` in a group. If this map has a factory for the app when it
+ * starts, `withGossip` takes its event handlers from that factory, in place of the default ones that gossip among
+ * friends. The key is `bowl.run`, an object that identifies the agent until it stops or restarts, and that other
+ * wrappers pass on unchanged.
  */
 export const audiences: WeakMap<object, (wrapped: Wrapped) => WrappedRun> = new WeakMap();

@@ -59,7 +59,8 @@ function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'h
     hmacSha256: (key, data) => createHmac('sha256', key).update(data).digest(),
     randomBytes: batchedRandomBytes(),
     scrypt: (password, salt, log2Cost) => {
-      // scrypt needs a little more than 2^10 N bytes. Node's default limit is 2^25.
+      // With the block size r = 8, scrypt needs a little more than 1,024 * N bytes of memory, where N is its cost
+      // parameter. Node allows it only 32 MiB by default, so `maxmem` is set to 2,048 * N.
       const options = { N: 2 ** log2Cost, r: 8, p: 1, maxmem: 2 ** (log2Cost + 11) };
       return new Promise((resolve, reject) =>
         scrypt(password, salt, 32, options, (error, key) => (error === null ? resolve(key) : reject(error))),

@@ -21,8 +21,9 @@ const MAX_CACHED = 256;
 const MAX_MESSAGE_BYTES: number = 32 * 1_024;
 
 /**
- * The public key for the test signatures in `INVALID_PROBES`, which sign the empty message. It is the base point, whose
- * secret scalar is 1.
+ * The Ed25519 public key for the invalid signatures (`INVALID_PROBES`) that test whether WebCrypto verifies as strictly
+ * as this library does. They are signatures of the empty message. The key is the curve's base point, so its secret
+ * scalar is 1.
  */
 const PROBE_KEY = '5866666666666666666666666666666666666666666666666666666666666666';
 /**

@@ -28,7 +28,10 @@ export function cancelTurn(turn: Turn | undefined): void {
   if (turn !== undefined) turn.run = () => undefined;
 }
 
-/** Does nothing: browsers need no file descriptors to load code. */
+/**
+ * Does nothing in a browser. In Node, the function of this name checks that enough file descriptors are free to load
+ * the library's modules from disk.
+ */
 export function expectFileDescriptors(): void {
   return undefined;
 }

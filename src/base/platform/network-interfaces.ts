@@ -26,7 +26,7 @@ export function ownAddresses(): readonly OwnAddress[] {
         .map(({ address, netmask, family }) => ({ host: address, netmask, isIpv4: family === 'IPv4', network })),
     );
   } catch {
-    // Falls back to the last successful result.
+    // The system could not list its network interfaces, so return the addresses from the last successful call, if any.
   }
   return known;
 }

@@ -42,7 +42,10 @@ export function pageHost(): string | undefined {
   return undefined;
 }
 
-/** Always `false`: only browsers prompt the user before a dial. */
+/**
+ * Whether the user would be asked for permission before this node may connect to this computer or its local network.
+ * Always `false` in Node, since only browsers ask for that permission.
+ */
 export function needsLocalNetworkPermission(): Promise<boolean> {
   return Promise.resolve(false);
 }
@@ -87,7 +90,8 @@ export async function resolveTxt(
   try {
     return await resolver.resolveTxt(name);
   } finally {
-    // The signal lives as long as the node, so listeners would pile up.
+    // The caller's `AbortSignal` lives as long as the node, so without this, each DNS lookup would leave a listener on
+    // it.
     signal.removeEventListener('abort', cancel);
   }
 }

@@ -49,7 +49,10 @@ export function share(buffer: ArrayBuffer): void {
   refCounts.get(buffer)!.count += 1;
 }
 
-/** Decrements the reference count, and recycles the buffer at 0. Does nothing for a buffer that is not lent. */
+/**
+ * Releases one reference to a buffer from the pool, and recycles the buffer when its reference count reaches 0. Does
+ * nothing for a buffer that did not come from the pool, or that has already been returned to it.
+ */
 export function giveBack(buffer: ArrayBufferLike): void {
   const use = refCounts.get(buffer);
   if (use === undefined || (use.count -= 1) > 0) return;

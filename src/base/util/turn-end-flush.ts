@@ -1,16 +1,19 @@
 /**
- * Schedules the flush of links, which batch their outgoing messages until the end of an event-loop turn. The agent host
- * schedules its work through this module, and that work comes last in a turn. So links can flush right after it,
- * instead of waiting for another turn. I/O adapter.
+ * Decides when links send the outgoing messages that they have buffered during an event-loop turn. The host runs its
+ * agents in callbacks that it schedules through this module, so the module knows when the turn's last such callback has
+ * returned. Links can then send at once, instead of waiting for the next turn. I/O adapter.
  */
 import { nextTurn } from '#platform';
 
-/** How many callbacks {@link takeTurn} has scheduled so far. The count gives each callback its sequence number. */
+/**
+ * How many callbacks have been scheduled so far with {@link takeTurn}, which runs an agent host's work in the next
+ * event-loop turn. The count numbers the callbacks, so that the last one of a turn can be recognised.
+ */
 let taken = 0;
 /**
- * The sequence number of the last scheduled callback that runs in the current event-loop turn. Links send their
- * buffered messages once it has run. A turn may run several callbacks, since each node in this process schedules the
- * work of its own agents.
+ * {@link takeTurn} schedules callbacks for the next turn of the event loop, and numbers them in order. This is the
+ * number of the last one that runs in the current turn. After that callback, the links send their buffered messages. A
+ * turn may run several callbacks, since each node in this process schedules one for the work of its own agents.
  */
 let last = 0;
 /** The callbacks that wait for the end of the current turn. `undefined` between turns. */

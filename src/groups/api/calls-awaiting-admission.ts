@@ -1,6 +1,7 @@
 /**
- * The stages in which a group's handle enters a group, and the calls that wait for them. While the handle's shell is
- * being replaced (`switching`), every command waits. Until this device is a member (`joining`), writes wait.
+ * Delays the app's calls on a group's handle until the group is ready for them. In the stage `switching`, the group's
+ * I/O adapter is being replaced by a new one, and every command waits. In the stage `joining`, this device is not a
+ * member yet, and calls that write to the group, such as `send`, wait.
  */
 import { BehaviorSubject, filter, firstValueFrom, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -13,8 +14,8 @@ import { refusalOf } from './refusal-errors.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 
 /**
- * How long a call such as `send` or `invite` waits for this device's admission to the group, in ms: as long as a
- * newcomer waits for the history.
+ * How long a call such as `send` or `invite` waits for this device to learn that it was admitted to the group, in ms.
+ * It equals the time for which a device that joins by an invite waits for the group's earlier messages.
  */
 const ADMISSION_MS = 5_000;
 
@@ -33,8 +34,9 @@ export interface CallsAwaitingAdmissionHost {
 
 export class CallsAwaitingAdmission<T> {
   /**
-   * The handle's progress in entering the group: `switching` while its I/O adapter is replaced, `joining` until this
-   * device is a member, and otherwise `ready`. Completes when the group closes.
+   * Whether the handle is ready for the app's calls. It is `switching` while the handle is being moved to a new I/O
+   * adapter, as when the group is upgraded to a newer protocol version. It is `joining` while this device waits to
+   * become a member, and otherwise `ready`. Completes when the group closes.
    */
   readonly stage$: BehaviorSubject<Stage> = new BehaviorSubject<Stage>('ready');
   /**
@@ -93,15 +95,17 @@ export class CallsAwaitingAdmission<T> {
   }
 
   /**
-   * For a newcomer: resolves once this device is a member and has the history, or after this time.
-   * @param isRead whether that history counts as read
+   * Completes the joining of a group. Waits until this device is a member and has synced the earlier messages from its
+   * neighbours, but no longer than `withinMs`.
+   * @param isRead whether to mark those earlier messages as read by the user
    */
   async joined(withinMs: number, isRead: () => boolean): Promise<void> {
     const [group, reported] = [this.#group, this.#reported];
     this.isLive = false;
     const upToDate$ = merge(reported.sync$, group.people$).pipe(filter(() => reported.isUpToDate));
     await firstValueFrom(merge(upToDate$, group.after(withinMs)));
-    // Joining has succeeded, even if the read marks cannot be saved.
+    // Record that the messages received so far do not count as unread. A failure to save this is ignored, because
+    // joining the group has succeeded regardless.
     if (isRead()) await group.personal.setBaseline().catch(() => undefined);
     // If this group has replaced a private one of the same name, send the user's messages from that group first. The
     // app's new messages are held back until joining is complete, and so come after them.

@@ -118,10 +118,10 @@ export class Closing {
     await group.shell!.eraseApps();
     await group.files.remove();
     await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
-    // Also wipe the data that the group has saved under earlier protocol versions, each of which has its own topic. If
-    // no member has received this device's goodbye yet, wipe only the app's values, so that those topics keep running.
-    // A member who has missed the protocol upgrade is reachable only there, and has to learn of the upgrade before it
-    // can receive the goodbye.
+    // A group that was upgraded still runs in the topics of its earlier protocol versions, so delete the data saved for
+    // those, too. If no member has received this device's goodbye yet, delete only the values that the app saved, and
+    // keep the protocol state that this device needs to stay in those topics. A member who has missed the upgrade is
+    // reachable only there, and has to learn of the upgrade before it can receive the goodbye.
     await group.shell!.commandEarlier((core) => core.wipe(isHeard ? '' : APP_VALUES));
     await this.#stop();
     await this.#port.left(group.name, isHeard);

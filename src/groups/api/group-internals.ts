@@ -20,11 +20,14 @@ interface Commands<Members extends keyof GroupCore> {
   command(run: (core: Pick<GroupCore, Members>) => void): Promise<void>;
 }
 
-/** The services of a group that both `hearsay/yjs` and `node.me` use. */
+/** The internal properties and methods of a group's handle that both `hearsay/yjs` and `node.me` use. */
 interface Services {
   /** The devices that are online. This device is one of them if it has a neighbour. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
-  /** The values that the app or the handle has saved for this group on this device, under keys with this prefix. */
+  /**
+   * Reads the key-value pairs whose keys start with `prefix` from this group's local storage on this device. It covers
+   * only the part of that storage that is set aside for code outside the group's core, such as `hearsay/yjs`.
+   */
   saved(prefix: string): Readonly<Record<string, unknown>>;
   /** Emits an event on the app's `events$`. */
   warn(event: GroupEvent): void;
@@ -46,7 +49,10 @@ export interface DocumentGroup
    * repeated every 15 s.
    */
   readonly hasLegacyMemberOnline: boolean;
-  /** Resolves once the core knows every replica that was passed to `share`. */
+  /**
+   * Resolves once every replica that was passed to `group.share` so far, such as a Yjs document, has been registered
+   * with the group's state machine for anti-entropy.
+   */
   whenShared(): Promise<void>;
   /** Resolves once this device has caught up with its neighbours, or after this time. */
   caughtUp(withinMs: number): Promise<void>;
@@ -60,7 +66,10 @@ export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'>
   readonly protocol: GroupProtocol;
 }
 
-/** The view of any open group that `node.me` uses to keep all of the user's devices in that group. */
+/**
+ * The methods and fields of a group's handle that `node.me` uses to keep all of the user's devices in that group.
+ * Despite its name, this type describes any open group, not only the hidden device group.
+ */
 export interface DeviceGroup
   extends
     Pick<Group, 'name' | 'people' | 'people$' | 'renew' | 'leave' | 'close'>,
@@ -77,7 +86,11 @@ export interface DeviceGroup
   joined(withinMs: number): Promise<void>;
 }
 
-/** The handle behind a public facade. @param group from `node.group` or `node.accept` */
+/**
+ * Returns the internal `GroupHandle` of a group. The object that an app holds only wraps it, and exposes just the
+ * public members.
+ * @param group from `node.group` or `node.accept`
+ */
 const handleOf = (group: Pick<Group, 'share'>): GroupHandle => implementationOf(group) as GroupHandle;
 
 export const documentGroupOf: (group: Pick<Group, 'share'>) => DocumentGroup = handleOf;

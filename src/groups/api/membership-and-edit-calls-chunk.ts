@@ -1,6 +1,8 @@
 /**
- * The code-splitting entry for the calls that invite, remove, leave, upgrade, change roles, copy the user's messages
- * into a joined group, or edit or take back a message that `history` does not list.
+ * The code-splitting entry for the calls that invite or remove members, leave or upgrade a group, or change roles. It
+ * also has the code that copies the user's messages from a private group into the joined group that replaces it, and
+ * the code that edits or takes back a message which is too old to be listed in `group.history`, or is still waiting to
+ * be copied.
  */
 export { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
 export { MembershipCalls } from './membership-calls.ts';

@@ -2,7 +2,10 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 
-/** The error code and message for each reason. `$` stands for the name of the group. */
+/**
+ * Maps each reason for which a group's core may refuse a command to the code and message of the error that the app
+ * gets. In a message, `$` is a placeholder for the group's name.
+ */
 export type Refusals = Readonly<Record<string, readonly [ErrorCode, string]>>;
 
 const REFUSALS: Refusals = {
@@ -32,9 +35,11 @@ const REFUSALS: Refusals = {
 };
 
 /**
- * Makes the error that an app gets when the group's core refuses a command for this reason.
- * @param name of the group
- * @param own further refusals, such as those of the group's protocol version, which take precedence
+ * Makes the error that an app gets when a group refuses one of its calls.
+ * @param reason the code that the group's core gave for refusing, such as `not-a-member`
+ * @param name the group's local name, for the error message
+ * @param own error codes and messages by reason, such as those specific to the group's protocol version. They take
+ *   precedence over the defaults in this file
  */
 export function refusalOf(reason: string, name: string, own?: Refusals): HearsayError {
   const [code, message] = own?.[reason] ?? REFUSALS[reason] ?? ['HEARSAY_REFUSED', `The group "$" refused: ${reason}.`];

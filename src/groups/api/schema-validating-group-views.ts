@@ -33,8 +33,8 @@ interface SharedFacade {
   readonly facade: Group;
   readonly schemas: Schema[];
   /**
-   * How many facades (`Group` objects that validate by a caller's schema) were made so far for schemas with the same
-   * structure as this facade's.
+   * How many `Group` objects have been created so far for schemas with the same structure as those in `schemas`. Each
+   * such object is a view of the one group, and validates outgoing messages by the schemas of the callers that use it.
    */
   readonly count: number;
 }
@@ -45,10 +45,11 @@ export class SchemaValidatingGroupViews {
   #latest: Group | undefined;
 
   /**
-   * Returns a facade of the group: a `Group` object whose `send` and `edit` validate by the given schema. Without a
-   * schema, it returns the same facade as last time.
+   * Returns a `Group` object whose `send` and `edit` validate their data against the given schema. Without a schema, it
+   * returns the same object as the previous call, or `first` if there was none.
    * @param writer the group's handle, which does the sending
-   * @param first the `Group` object that the handle already has. The first schema uses it instead of a new one
+   * @param first the handle's original `Group` object. The first time that a schema is given, the validating methods
+   *   are set on this object. Objects for later schemas are derived from it
    */
   for(writer: Writer, first: Group, schema: Schema | undefined): Group {
     if (schema === undefined) return this.#latest ?? first;
@@ -58,8 +59,9 @@ export class SchemaValidatingGroupViews {
   #add(writer: Writer, first: Group, schema: Schema): Group {
     const { look, hasCode } = fingerprintOf(schema);
     let shared = this.#byFingerprint.get(look);
-    // Schemas with the same structure normally share one `Group` object (a facade). A schema that contains functions
-    // gets its own, up to a limit: functions with equal source text may close over different values.
+    // Callers of `node.group` get a `Group` object that validates outgoing messages by their schema. Schemas with the
+    // same structure normally share one such object. A schema that contains functions gets its own, up to `MAX_SCHEMAS`
+    // objects for one structure, because functions with equal source text may close over different values.
     if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
       const schemas: Schema[] = [];
       const own: Pick<Group, 'send' | 'edit'> = {
@@ -77,8 +79,10 @@ export class SchemaValidatingGroupViews {
 }
 
 /**
- * Picks the schema that validates outgoing data when several schemas of equal structure share one `Group` object.
- * @returns the first schema if all of them produce the same output, or else a schema that refuses the data
+ * An app may open a group several times with separate schema objects of equal structure, and get the same `Group`
+ * object back. It is then unknown which of those schemas applies to a `send` or an `edit`, so this runs them all on the
+ * outgoing data.
+ * @returns the first schema if none of the others gives a different result, or else a schema that rejects the data
  */
 function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
   const sentBy = (schema: Schema): unknown => {
@@ -111,9 +115,9 @@ function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCo
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()
         : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
-    // Note whether the schema contains functions, since two such schemas can look equal and yet behave differently. A
-    // field's default value counts as one, since it may be computed anew at each access. For the same reason it is left
-    // out of the serialised structure by which schemas are compared.
+    // Record whether the schema contains functions, since two such schemas can have the same structure and yet validate
+    // differently. A field's default value is treated like a function, because it may be computed anew at each access.
+    // As the default may thus vary, it is also left out of the JSON text by which schemas are compared.
     hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
     if (key === 'defaultValue') return 0;
     if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);

@@ -14,9 +14,10 @@ export function updatesForFiles(
   { apps, members }: Pick<GroupShell, 'apps' | 'members'>,
 ): readonly GroupUpdate[] {
   if (update.type === 'all') {
-    // Collect the entries that apps have written to the group's log, except void ones. When a group opens, it skips
-    // decoding some saved blocks of entries, and those are left out here, too. That misses no file, because it skips
-    // only blocks in which no entry has an attachment.
+    // Collect the entries that apps have written to the group's log, except void entries (those written by a person
+    // with the reader role). Some blocks of saved entries are not decoded when the group opens, so their entries are
+    // missing from this list. No attached file is overlooked, because every block that contains an attachment is
+    // decoded.
     const lines = [...apps.log.lines.values()].map((line) =>
       line.filter((one) => !members.roles?.isVoid(one.author, one.number)),
     );

@@ -36,8 +36,10 @@ const COMPANION = '\0files';
  */
 const LEFTOVERS_MS = 1_000;
 /**
- * A file is copied from another of the node's groups only if this device has sent it in this group. Ephemeral messages
- * are not stored, so the files that they name are remembered separately, up to this many (our choice).
+ * How many of the files that this device has attached to ephemeral messages are remembered (our choice). A file is
+ * copied into this group from another of the node's groups only if this device has attached it to a message here, so
+ * that members cannot fetch other files from those groups. Ephemeral messages are not stored, so that check needs a
+ * separate list of their files.
  */
 const MAX_EPHEMERAL_FILES = 64;
 
@@ -74,7 +76,10 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   readonly #group: Host;
   readonly #our: PeerId;
   readonly #clock: HandlePort['clock'];
-  /** The files of this group, and of the node's other open groups. */
+  /**
+   * The objects that manage attachments for all open groups of this node, one for each group, including this object.
+   * They all share this set, so that a group can find a file that another group has.
+   */
   readonly #all: Set<AttachmentLifecycle>;
   readonly #ephemeralFiles = new Set<string>();
   #online: readonly PeerId[] = [];
@@ -158,7 +163,8 @@ export class AttachmentLifecycle extends LazyGroupFiles {
       core.save(values);
       if (isErasure) core.purge();
     };
-    // If the record of a deletion is not saved, the next start only repeats the work.
+    // A failure to save is ignored. These values record where the files of taken-back messages have been deleted
+    // already, so if they are lost, the next start only deletes those files again.
     this.#group.command(save).catch(() => undefined);
   }
 
@@ -184,8 +190,10 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   }
 
   /**
-   * Call it with each update of the group, before the app gets it.
-   * @param isNew false for the history that a newcomer gets
+   * Keeps track of the group's attachments as its messages and keepers change. Call it with each update that the
+   * group's core emits, before the app gets that update.
+   * @param isNew false if the update has old messages: loaded from disk, or fetched by a device that has just joined.
+   *   Files attached to edits among those messages are not prefetched
    */
   onUpdate(update: GroupUpdate, isNew: boolean = true): void {
     if (update.type === 'keepers') {
@@ -208,8 +216,9 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   }
 
   /**
-   * Handles the files attached to an edit: prefetches those of another member's edit, and copies those of this device's
-   * own edit from the node's other groups. New messages get the same treatment through `messages$`, which emits no
+   * Makes the files attached to an edited message available in this group. If another member made the edit, its files
+   * are prefetched. If this device made it, they are copied from the node's other groups that have them. The files of
+   * new messages are handled in the same way, but from the group's stream of messages (`messages$`), which leaves out
    * edits.
    */
   #onEdit(entry: Entry, isNew: boolean): void {
@@ -228,10 +237,11 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   }
 
   /**
-   * Sends a message. Resolves once this group has its own copy of each attached file that another open group has on
-   * this device, so that the original may be deleted.
-   * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED` if one of the groups closes first, or
-   *   `HEARSAY_BAD_DATA` if the original is deleted or taken back first
+   * Sends a message by calling `send`. The message may forward files that this device stores for another of its open
+   * groups. Those files are then copied into this group's storage before the promise resolves, so that the other group
+   * may delete them afterwards.
+   * @throws HearsayError `HEARSAY_STORE_FAILED`; `HEARSAY_CLOSED` if either group closes before a file is copied; or
+   *   `HEARSAY_BAD_DATA` if, before then, the file is deleted in the other group or its message there is taken back
    */
   async secure(data: unknown, send: () => Promise<void>): Promise<void> {
     const forwards = attachmentsIn(data).map(({ file }) => {

@@ -1,7 +1,7 @@
 /**
- * Copies a file between groups, which store their files separately, when the user sends an attachment from one group in
- * another. It copies only files that this device sent: otherwise a member could fetch any file of the user's other
- * groups by its name.
+ * Copies a file from one group to another when the user forwards an attachment, since each group stores its own files.
+ * A file is copied into a group only if this device has sent a message with that file there. Otherwise a member who
+ * knew a file's content address could request it, and so read a file from any of the user's other groups.
  */
 import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
 
@@ -9,7 +9,10 @@ export interface CrossGroupFileCopierPort {
   readonly files: Pick<LazyGroupFiles, 'take'>;
   /** Whether a message of this device has the file, and is not taken back. */
   isSentHere(file: string): boolean;
-  /** The node's other open groups that may have the file, and whether a message there names it. */
+  /**
+   * The node's other open groups from which the file might be copied. For each, `files` gives access to that group's
+   * files, and `isNamed` is true if one of its messages has this file as an attachment.
+   */
   sources(file: string): readonly { readonly files: Pick<LazyGroupFiles, 'lend'>; readonly isNamed: boolean }[];
   now(): number;
   failed(cause: unknown): void;

@@ -29,7 +29,10 @@ export interface LeftOutFile {
   readonly file: string;
   /** The file's size in bytes. */
   readonly size: number;
-  /** The file's name. Absent if no message has the file: it is in a document, or was not sent. */
+  /**
+   * The file's name, taken from the user's message to which it is attached. Absent if there is no such message, as when
+   * the file is only used in a shared document, or was attached but never sent.
+   */
   readonly name?: string;
   /** `no-room`: a backup holds 64 MiB of files. `not-here`: this device has no complete, intact copy. */
   readonly reason: 'no-room' | 'not-here';
@@ -44,7 +47,7 @@ export interface GroupOnDisk {
   readonly credentials: GroupCredentials;
   /** The group's saved values by key, in CBOR. */
   readonly values: Readonly<Record<string, Uint8Array>>;
-  /** An empty membership log, which is filled from `values`. */
+  /** An empty membership log, into which the backup code loads the group's saved membership statements. */
   readonly members: MembershipLog;
 }
 

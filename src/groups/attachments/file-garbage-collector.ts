@@ -1,12 +1,14 @@
 /**
- * Garbage collection for the files of messages that were taken back: a file is deleted if no other message and no
- * document names it. The garbage is computed from the stored messages, so a crash loses no deletion. A saved note for
- * each message records where its files have been deleted already: on this device, and at which keepers. Without the
- * note, each start would delete a file again, even if the user has attached it anew.
+ * Garbage collection for the files of messages that were taken back: a file is deleted if no other message and no Yjs
+ * document refers to it. The files to delete are computed from the stored messages, so a deletion that a crash
+ * interrupts is repeated. For each such message, a saved record says where its files have been deleted already: on this
+ * device, and at which keepers. Without that record, each start of the node would delete a file again, even if the user
+ * has attached it anew.
  *
- * A message whose content is erased no longer names its files. So the core saves their hashes and encryption keys
- * separately, until `forgetSettled` finds that nothing needs them. Files left over from a merge of groups
- * (`files-orphaned-by-merge.ts`) are collected in the same way.
+ * Erasing a message's content also erases its references to files. So the hashes and encryption keys of those files are
+ * saved separately, until the files are gone from this device and, if this user sent them, from the keepers. The same
+ * collector deletes the files that are left unused when a private group is merged into another
+ * (`files-orphaned-by-merge.ts`).
  */
 import type { Attachment } from '../files/attachment.ts';
 import type { Erasure } from '../files/group-files-lazy-import.ts';
@@ -26,18 +28,21 @@ const ERASED = 'erased/';
  */
 const HERE = 'here';
 /**
- * The most locations that are recorded for the deletion of one message's files: this device, and all keepers that a
- * group can ask.
+ * For each message that was taken back, this device records where the attached files have already been deleted: on this
+ * device, and at which keepers. This is the maximum length of that list. It has room for this device and all keepers
+ * that a group can use.
  */
 const MAX_LOCATIONS = 32;
 /**
- * The database key of the list of taken-back attachments, each by a prefix of its `key`. The list outlasts their
- * messages.
+ * The database key of a list that identifies the attachments of messages that were taken back. It holds the first
+ * characters of each attachment's encryption key, so that this device can recognise the attachment even when it no
+ * longer stores the message.
  */
 const SPENT = 'spent';
 /**
- * When a message is taken back, this device remembers the start of each attachment's encryption key, to recognise that
- * attachment later. These are the most attachments to remember, and the characters to store of each key (our choice).
+ * When a message is taken back, this device saves the first characters of the encryption key of each of its
+ * attachments, so that it can tell later that the attachment was taken back. `MAX_SPENT` is the most key prefixes to
+ * save, and `SPENT_CHARACTERS` is the length of each (our choice).
  */
 const MAX_SPENT = 256;
 const SPENT_CHARACTERS = 8;
@@ -83,8 +88,9 @@ export class FileGarbageCollector {
   }
 
   /**
-   * Whether the attachment was in a message that was taken back, and no other message or document names its file. Of
-   * attachments whose messages are erased or no longer stored, only a bounded number of recent ones are recognised.
+   * Whether the attachment was in a message that was taken back, and no other message or document refers to its file.
+   * Once such a message is no longer stored, or its content is erased, the answer relies on a saved list of the last
+   * {@link MAX_SPENT} attachments that were taken back. For older ones it is false.
    */
   had({ file, key }: Attachment): boolean {
     if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
@@ -98,7 +104,10 @@ export class FileGarbageCollector {
     return filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
   }
 
-  /** The files that are still to be deleted on this device. Call `done` once they are. */
+  /**
+   * The files that this device has yet to delete because nothing refers to them any more: their messages were taken
+   * back, or they are left over from a merge of groups. Call the returned `done` once they are deleted.
+   */
   erasures(): { readonly files: readonly Erasure[]; done(): void } {
     const messages = this.#lacking(HERE);
     const files = new Map<string, Erasure>();
@@ -120,7 +129,10 @@ export class FileGarbageCollector {
     return { files: [...files.values()], done };
   }
 
-  /** The next files of this user to delete at a keeper. Call `done` once they are deleted. */
+  /**
+   * The files that the user attached to messages which were since taken back, and that have yet to be deleted at this
+   * keeper. Call the result's `done` once they are deleted.
+   */
   nextAt(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined {
     const messages = this.#lacking(keeper);
     if (messages.length === 0) return undefined;

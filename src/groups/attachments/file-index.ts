@@ -53,11 +53,12 @@ export class FileIndex {
   readonly #isVoid: (entry: Entry) => boolean;
 
   /**
-   * Creates an empty index.
-   * @param erasedFilesOf looks up the attachments, without file names, that were saved when an entry's content was
-   *   erased
-   * @param isVoid whether the entry's author had the role `reader`, and so was not allowed to write it. Its files then
-   *   matter only for deletion after a take-back
+   * Creates an empty index of the files that the group's messages have as attachments.
+   * @param erasedFilesOf given the id of a log entry whose content was erased, returns the attachments that the entry
+   *   had. They were saved separately at the erasure, without their file names
+   * @param isVoid whether a log entry's author had the role `reader`, and so was not allowed to write it. The files of
+   *   such an entry do not count as in use. They are indexed only so that they can be deleted if the message is taken
+   *   back
    */
   constructor(
     erasedFilesOf: (id: string) => unknown = () => undefined,
@@ -126,7 +127,11 @@ export class FileIndex {
     return this.#indexed.get(entry);
   }
 
-  /** The files in the current version of each message by the person who has that device, oldest first. */
+  /**
+   * Lists the files that a person has attached to messages, oldest first. `device` is any one of that person's devices.
+   * For an edited message, only the files of its latest edit are listed. Void entries and messages that were taken back
+   * are skipped.
+   */
   sentBy(device: PeerId): readonly FileUse[] {
     this.#read();
     const person = this.personOf(device);
@@ -142,8 +147,8 @@ export class FileIndex {
   }
 
   /**
-   * The attachments of a file in messages that were taken back. The list is empty while a message that is not taken
-   * back names the file.
+   * The references to this file from messages that were taken back. The list is empty as long as some message that was
+   * not taken back also has the file attached.
    */
   lostUsesOf(file: string): readonly FileUse[] {
     if (this.usesOf(file).length > 0) return [];

@@ -16,9 +16,10 @@ import { DISCARDED_FILES } from '../core/saved-group.ts';
 const NAME_CHARACTERS = 8;
 
 /**
- * Lists for deletion the files of messages, or of their earlier versions, that a merge of groups does not copy. Call it
- * in the commit that drops those messages.
- * @param pending the messages that have yet to be copied. Their files stay, as do those of stored entries
+ * When a joined group replaces a private group (a merge), some messages, or earlier versions of edited ones, are
+ * dropped instead of copied. This marks their attached files for deletion, except those that a message in the group's
+ * log still uses. Call it in the same commit that drops the messages.
+ * @param pending the messages that are still to be copied into the joined group. Their files are not deleted either
  */
 export function discardFiles(
   core: GroupCore,

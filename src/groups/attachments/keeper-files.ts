@@ -1,7 +1,8 @@
 /**
- * Uploads a group's small files to keepers, and fetches them from there (docs/protocol/keepers.md). Each file has an
- * encrypted store of its own, with one chain that is closed after its last part. The store's id and key derive from the
- * encryption key in the attachment, so a rotation of the group key does not affect them. I/O adapter.
+ * Uploads a group's small files to keepers, and fetches them from there (docs/protocol/keepers.md). At a keeper, each
+ * file has an encrypted store of its own, whose only chain holds the file's parts. The store is made read-only once the
+ * last part is uploaded. Its id and key derive from the file's own encryption key, which is in the attachment, so a
+ * rotation of the group key does not affect them. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -46,7 +47,11 @@ export interface FileCipher {
   readonly storeId: string;
   /** Encrypts one part of the file deterministically, so that another device can resume the upload. */
   seal(part: number, bytes: Uint8Array): Uint8Array;
-  /** Decrypts one part of the file. @returns `undefined` if it fails authentication */
+  /**
+   * A file is uploaded to a keeper in parts of up to 32 KiB, each encrypted separately. This decrypts the part with the
+   * index `part`.
+   * @returns `undefined` if the ciphertext fails authentication
+   */
   open(part: number, bytes: Uint8Array): Uint8Array | undefined;
 }
 
@@ -94,8 +99,9 @@ export interface KeeperFilesPort {
 }
 
 /**
- * A file of the user to track at keepers. If it is among the latest that fit the limit on one person's uploads to a
- * keeper (`isLatest`), it is uploaded. Otherwise it is only looked up, so that the app can warn that a keeper lacks it.
+ * A file that the user has sent, and whose presence at keepers this device tracks. Only the user's newest files are
+ * uploaded to a keeper, up to a limit on their number and total size, and `isLatest` is true for those. For any other
+ * file, this device only asks whether the keeper has it, so that the app can warn if it does not.
  */
 interface Wanted extends SentFile {
   readonly name: string;
@@ -145,7 +151,10 @@ export class KeeperFiles {
     this.#advance();
   }
 
-  /** Call it when the user's messages may name other files than before. */
+  /**
+   * Call it when the set of files attached to the user's messages may have changed. It recomputes which files to upload
+   * to keepers.
+   */
   changed(): void {
     this.#wanted = undefined;
     this.#advance();
@@ -178,7 +187,11 @@ export class KeeperFiles {
     return undefined;
   }
 
-  /** The files to upload or check, oldest first, since a full keeper evicts the earliest upload. */
+  /**
+   * The group's files that each keeper should have. This device uploads them, or checks that the keeper still has them.
+   * They are ordered oldest first: a keeper that runs out of space evicts the file that was uploaded first, so this
+   * order preserves the newest files.
+   */
   get #files(): readonly Wanted[] {
     if (this.#wanted !== undefined) return this.#wanted;
     const sent = new Map<string, SentFile>();
@@ -277,9 +290,11 @@ export class KeeperFiles {
   }
 
   /**
-   * Checks whether a keeper has a file, and uploads it if it is among the user's most recent files that fit the limit
-   * on one person's uploads to a keeper.
-   * @returns whether the file's state at the keeper is known now
+   * Checks whether a keeper has a file that the user sent, and uploads it if not. One person may upload only a limited
+   * number of files and bytes to a keeper, so a file is uploaded only if it is among the newest that fit these limits
+   * (`isLatest`).
+   * @returns `false` if the query got no answer or the upload was interrupted, so that it is still unknown whether the
+   *   keeper has the file
    */
   async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
     const verdicts = this.#verdicts.get(keeper)!;
@@ -303,7 +318,7 @@ export class KeeperFiles {
   }
 
   /**
-   * Uploads a file, and resumes after the parts that are there.
+   * Uploads a file to a keeper in parts of a fixed size. Parts that the keeper already has are skipped.
    * @returns `undefined` if the upload was interrupted, and should be retried
    */
   async #put(keeper: PeerId, attachment: Attachment, state: KeeperStoreState): Promise<Verdict | undefined> {

@@ -33,8 +33,9 @@ export class BroadcastReceiver {
   }
 
   /**
-   * Pre-verifies the signature of a broadcast that {@link receive} gets next, so that the synchronous check there finds
-   * the result ready. Changes nothing in the core.
+   * Verifies the signature of an incoming group message asynchronously, ahead of time. When the message is then passed
+   * to {@link receive}, which is synchronous, its signature check reuses the result. This call does not change the
+   * group's state.
    */
   async preverify(mark: GossipMark, sealed: Uint8Array, from: PeerId): Promise<void> {
     const bytes = this.#port.ring.open(mark, sealed);
@@ -55,7 +56,8 @@ export class BroadcastReceiver {
   }
 
   /**
-   * Decrypts, verifies and stores a frame's messages as a batch, in which one signature proves a whole hash chain.
+   * Decrypts, verifies and stores the group messages of one frame as a batch. This can save signature checks: if a
+   * message contains the hash of its author's previous message, verifying its signature authenticates that one, too.
    * @returns whether each message may be forwarded
    */
   receiveBatch(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {

@@ -1,7 +1,8 @@
 /**
- * Builds the components of a group's core from its saved values, and connects them. The object that holds all
- * components also serves three of them as their port (`Neighbours`, `LocalAuthor` and `AppReplicas`). Each of the three
- * declares the subset that it uses.
+ * Builds the components of a group's core from its saved values, and connects them. One `CoreComponents` object holds
+ * them all. Three components receive that whole object as their port, and each declares an interface for the part that
+ * it uses: `NeighbourSync` (anti-entropy with neighbours), `LocalAuthor` (writes this device's messages) and
+ * `AppReplicas` (the replicas that the app adds).
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';

@@ -104,7 +104,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   onMet: ((peer: PeerId) => void) | undefined;
   /** The shell of the previous protocol version's topic. It runs as long as a member may be reachable only there. */
   earlier: GroupShell | undefined;
-  /** The group's files, which serve the chunk requests of members. */
+  /** The component that handles the group's files. The shell passes it other members' requests for file chunks. */
   files: Pick<LazyGroupFiles, 'asked'> | undefined;
   readonly #port: GroupShellPort;
   readonly #credentials: GroupCredentials;
@@ -152,8 +152,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   begin(values: DurableValues): this {
     this.#values = values;
     this.#core = this.#makeCore(this.#retention);
-    // Like a keeper, this device hosts an encrypted store for the other members. They may have uploaded changes to
-    // shared data there, such as Yjs documents. Reading those needs the keeper client, so load its code.
+    // This device acts as a keeper for the other members, so they may have uploaded encrypted changes to it, such as
+    // edits of Yjs documents. It reads them with the same client code as it uses for remote keepers, so load that code
+    // if the group has any saved values.
     if (values.saved.size > 0) this.#loadKeepers();
     return this;
   }
@@ -274,9 +275,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /**
-   * At a protocol upgrade, copies the saved values of the previous version's shell. Entries and statements keep their
-   * original signatures.
-   * @param values app values to save in the same commit
+   * At a protocol upgrade, copies the group's saved state from `old`, which runs the same group under the previous
+   * protocol version. Log entries and membership statements keep their original signatures.
+   * @param values further key-value pairs to save in the same commit as the copy
    */
   async adopt(old: GroupShell, values: Readonly<Record<string, unknown>>): Promise<void> {
     await this.command((core) => {
@@ -284,8 +285,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       core.save(values);
     });
     this.#restart(false);
-    // Keepers delivered this device's unread mailbox items before this shell had the secret that decrypts them.
-    // Subscribing anew makes them deliver the items again.
+    // Keepers have already delivered the sealed boxes in this device's mailbox, but the private key that decrypts them
+    // was only just copied from the previous protocol version's saved values. Subscribe to the keepers again, so that
+    // they redeliver the boxes.
     this.#stopFindingKeepers();
     this.findKeepers();
   }
@@ -349,7 +351,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
    */
   readonly updates$: Observable<GroupUpdate> = defer(() => merge(of(this.#core.snapshot), this.#updates));
 
-  /** Runs the app's commands that are queued to share one commit, without waiting for more. */
+  /**
+   * The app's commands, such as sending a message, are queued until the next microtask, so that several can be saved in
+   * one write. This method runs the queued commands now.
+   */
   flush(): void {
     this.#batched.flush();
   }
@@ -404,8 +409,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /**
-   * Handles the broadcasts of one frame. Consecutive stored messages share one event and one commit.
-   * @returns whether each broadcast may be forwarded
+   * Handles the broadcast messages that arrived in one network frame. Consecutive entries for the group's message log,
+   * as opposed to ephemeral messages, are handled in a single event of the group's core, and so are saved together.
+   * @returns for each message, whether it may be forwarded
    */
   receivedAll(all: readonly BroadcastMessage[], peer: PeerId): readonly boolean[] {
     const verdicts: boolean[] = [];
@@ -442,7 +448,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#runEvent((core) => core.received(from, sealed), done, true);
   }
 
-  // The callbacks below are called by the storage of the group's saved values.
+  // The next two methods are callbacks of `DurableValues`, which stores the group's state on disk. After a failed
+  // write, it calls one of them to report whether it could read that state from disk again.
 
   /**
    * Called when a write has failed, and the group's saved values were read from disk again. Rebuilds the core from
@@ -466,9 +473,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /**
-   * Rebuilds the core from the saved values.
-   * @param isFull true if messages of others exceeded the disk quota. The core then lowers its retention, or it would
-   *   request those messages for ever
+   * Rebuilds the group's core from its saved values.
+   * @param isFull true if storing other members' messages has just exceeded the disk quota. The new core then lowers
+   *   its retention limit. Otherwise anti-entropy would keep requesting the messages that this device has no room to
+   *   store
    */
   #restart(isFull: boolean): void {
     this.#core = this.#makeCore(this.#core.retention);
@@ -479,7 +487,11 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     this.#updates.next(this.#core.snapshot);
   }
 
-  /** Runs one event, after the batched commands. @param isTaking true if the event stores messages of others */
+  /**
+   * Runs `run` on the group's core as one event. Any commands of the app that are still queued run first.
+   * @param isTaking true if the event may store messages from other members. If those exceed the group's disk quota,
+   *   this device lowers the number of messages that it retains
+   */
   #runEvent(run: (core: GroupCore) => void, answer: CommandAnswer = () => undefined, isTaking = false): void {
     this.#batched.flush();
     const failure = this.#tryEvent(run, answer, 1, isTaking);
@@ -487,9 +499,11 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   }
 
   /**
-   * Runs one event: the core decides, its writes go to disk atomically, and then its other effects are performed.
-   * @param count the number of commands that share the event
-   * @returns the reason if the event failed before its commit. Then `answer` is not called
+   * Runs one event in the group's core, commits the resulting writes to disk atomically, and then performs the event's
+   * other effects.
+   * @param count the number of commands that were batched into this event
+   * @returns the reason if the event failed before its commit. In that case the callback `answer`, which otherwise
+   *   receives the result of the commit, is not called
    */
   #tryEvent(
     run: (core: GroupCore) => void,
@@ -563,7 +577,11 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return distantMembers(this.members, this.our, this.topic.neighbours);
   }
 
-  /** Asks members to become neighbours, if removed devices may be all that connects this device to them. */
+  /**
+   * Defends against an eclipse. Removed devices stay in the group's overlay, but cannot relay messages. If this device
+   * has so many of them as neighbours that they could cut it off from the group, it asks the other members to become
+   * its neighbours.
+   */
   #escapeEclipse(): void {
     if (mayBeEclipsed(this.members, this.topic.neighbours)) for (const peer of this.#distant) this.topic.seek(peer);
   }

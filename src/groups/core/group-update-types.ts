@@ -16,7 +16,8 @@ export interface KnownPerson {
   /** The person's devices that are members now. */
   readonly inside: readonly PeerId[];
   /**
-   * Those of this person's devices that were removed while they belonged to another person, and then admitted again.
+   * The devices of this person that once belonged to another person: they were removed from the group, and then
+   * admitted again as this person's.
    */
   readonly reassigned?: readonly Member[];
 }

@@ -20,13 +20,16 @@ export const APP_VALUES = 'app/';
  */
 export const ERASED_FILES = 'erased-files/';
 /**
- * A key prefix, within the app's saved values, for the hashes and encryption keys of orphaned files. A file is orphaned
- * when a joined group replaces a private one, and the file's message is not copied over.
+ * A key prefix, within the app's saved values, for the hashes and encryption keys of files that have lost their
+ * message. That happens when a private group is merged into another group, and the message to which a file was attached
+ * is not copied into that group.
  */
 export const DISCARDED_FILES = 'discarded/';
 /**
- * A key prefix, followed by an author and a sequence number. It marks a message that was erased before the keeper
- * client had loaded, and so has yet to be redacted at keepers.
+ * A key prefix in a group's saved values, followed by a message's author and sequence number. Such a key is a reminder
+ * that the message was erased on this device, and that its content must still be erased from any copies that this
+ * device uploaded to keepers. It is written if the code that talks to keepers, which loads on demand, has not loaded
+ * yet.
  */
 export const UNREDACTED = 'keeper-erased/';
 /**
@@ -109,8 +112,9 @@ export function restore(
     authors.get(by) ?? authors.set(by, { author: by as PeerId, runs: [] }).get(by)!;
   let [line, prefix]: [AuthorRuns | undefined, string] = [undefined, ''];
   for (const [key, length] of saved.lengths?.() ?? lengthsIn(saved)) {
-    // The database keys of one author's messages are adjacent, so most need no parsing. This loop is half of an app's
-    // start-up time.
+    // The database keys of one author's messages are adjacent and share a prefix. So a key that has the prefix of the
+    // last message's key is not split into its parts. Speed matters here, because this loop over the group's saved keys
+    // takes half of an app's start-up time.
     if (line === undefined || !key.startsWith(prefix)) {
       const [kind, name = '', index] = key.split('/');
       if (kind === 'floor') log.restoreFloor(name as PeerId, saved.get(key) as number);
@@ -137,11 +141,12 @@ export function restore(
 }
 
 /**
- * Lists an author's entries by sequence number. A run is a sequence of consecutive entries that are saved as one
- * database value. Sorting the runs is cheaper than sorting the entries: 10,000 entries make only 40 runs.
- * @param closed the indexes of the blocks (runs of 256 entries) that need not be decoded when the group opens, because
- *   they hold only app entries without attachments
- * @param upTo the sequence number of the author's last entry that counts
+ * Lists an author's saved log entries in order of sequence number.
+ * @param runs one element for each database value, which holds either one entry or a block of 256 consecutive entries.
+ *   Sorting these is cheaper than sorting the entries: 10,000 entries fill only 40 blocks
+ * @param closed the indexes of the blocks that need not be decoded when the group opens, because they hold only app
+ *   entries without attachments. Such a block is listed as a single element, unless it extends past `upTo`
+ * @param upTo the sequence number of the author's last entry that the membership rules accept
  */
 function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
   const all: Found[] = [];

@@ -176,9 +176,10 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * For a device restored from a backup: resolves once another device of the user has written to the device map that it
-   * knows this one, or after a timeout. Waiting for anti-entropy to catch up would not do: no device offers the map to
-   * one that it does not know yet, so this one would seem up to date too early.
+   * For a device that was just restored from a backup: resolves once another of the user's devices has recorded this
+   * device's id in the device map, or after a timeout. It is not enough to wait until anti-entropy has nothing left to
+   * fetch. The other devices do not sync the map with this device until they have learnt of its admission, so it would
+   * appear up to date before it had received anything.
    */
   async answered(): Promise<void> {
     const { our, clock } = this.#port;
@@ -258,8 +259,9 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * Records in the device map that the given devices of the user are leaving a group. They then do not rejoin it
-   * automatically, and the user's remaining devices keep its data, but no longer list it in `node.groups`.
+   * Records in the device map that some of the user's devices are leaving the group with the local name `name`, so that
+   * those devices do not rejoin it automatically. Any other device of the user keeps the group's data, but no longer
+   * lists the group in `node.groups`.
    */
   async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
     const group = this.#port.directory.groups.get(name);
@@ -269,9 +271,9 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * Records in the device map that this device leaves a private group, which has only the user's devices, to merge it
-   * into another group. If it turns out that the user had invited somebody to the private group, this device rejoins
-   * it.
+   * Records in the device map that this device is leaving a group in order to merge it into another, in the belief that
+   * the user is its only member. If another of the user's devices finds that the user has invited somebody to the old
+   * group meanwhile, it deletes this record, and this device rejoins that group.
    */
   async merges(name: string): Promise<void> {
     const { our, directory } = this.#port;
@@ -339,9 +341,10 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * The delay before an incomplete reconciliation with the device map is retried. A device may be waiting for another
-   * of the user's devices to act first, for up to one retry per device, so the delay is constant for that many retries.
-   * After those the cause must be a failure, such as a full disk, and the delay doubles with each retry.
+   * The delay before an incomplete reconciliation with the device map is retried. The first retries may be normal: the
+   * user's devices take turns at tasks that only one should do, such as admitting a new device to a group, and each
+   * turn lasts one retry. So the delay is constant for as many retries as the user has devices. After those, the cause
+   * must be a failure, such as a full disk, and the delay doubles with each retry.
    */
   get #pauseMs(): number {
     return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);

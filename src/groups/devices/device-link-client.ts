@@ -21,7 +21,10 @@ export interface DeviceLinkClientPort {
   readonly our: PeerId;
   readonly clock: Clock;
   readonly peers: RemoteAgents;
-  /** The name by which peers address the agent `hearsay/me` on the network. */
+  /**
+   * The network name (a hash) of `hearsay/me`, the built-in agent that runs on every node and receives a new device's
+   * request to become one of the user's devices.
+   */
   readonly topic: string;
   readonly deviceName: string;
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
@@ -47,8 +50,9 @@ export interface DeviceWelcome extends GroupCredentials {
 const ABSENT_MS = 5 * 60_000;
 
 /**
- * Asks the device that made the link to accept this one as another device of its user.
- * @returns the device group's credentials and the user's settings, and in `by` the device that made the link
+ * Redeems an invite link that another device of the user has made: asks that device to admit this one to the user's
+ * device group.
+ * @returns the device group's credentials and the user's settings, and in `by` the device that made the invite link
  */
 export async function requestDeviceLink(
   port: DeviceLinkClientPort,

@@ -30,8 +30,9 @@ export interface DevicePort {
   /** The user's name, if one was given. */
   givenName(): string | undefined;
   /**
-   * Called when another device of the user has blocked or unblocked a peer or changed an app's config, or when the
-   * warnings about settings that are not in sync have changed.
+   * Called when another device of the user has blocked or unblocked a peer, or changed an app's config. Also called
+   * when this node starts or stops warning that one of the user's devices lacks such changes, because it runs an old
+   * release or because a change could not be written.
    */
   trustChanged(): void;
   readonly hold: PauseApp;

@@ -13,7 +13,10 @@ export interface GroupEntry extends GroupCredentials {
   readonly name: string;
   /** The user's id in the listed group, which is the id of the user's first device there. */
   readonly person: PeerId;
-  /** The id of a group in which the user wrote alone, and whose content the user chose to copy into this one. */
+  /**
+   * Set if the user chose to merge another group into the group that this entry lists. It is the id of that replaced
+   * group, in which only the user had written.
+   */
   readonly replaces?: string | undefined;
 }
 

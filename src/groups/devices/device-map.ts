@@ -26,29 +26,34 @@ export const PAL = 'pal/';
 export const ENDED = 'ended/';
 export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
 /**
- * The key prefix for each device that became a pal automatically, because a friend listed it as one of their own. The
- * value is the id of that friend's known device, whose labels were copied to the new one.
+ * The key prefix of the device map's entries for friends' additional devices. When a device that is already a pal lists
+ * another device of the same person, this node automatically adds that one as a pal, too, with the same labels. The
+ * entry for the added device holds the id of the pal that listed it.
  */
 export const VIA = 'via/';
 export const DEVICE = 'device/';
 /**
- * A notice for a device of the user whose release is too old for one of the user's groups. The newer devices append it
- * to their own names in the device map, so the user reads it in the old device's list of devices. That list is the only
- * place where release 9ff840f shows a text from this release without joining a group.
+ * A notice that asks the user to update a device whose hearsay release is too old for one of the user's groups. The
+ * user's up-to-date devices append it to their own names in the device map, so it appears when the outdated device
+ * lists the user's devices. Device names are used because they are the only text from a newer device that the older
+ * release 9ff840f displays without joining a group.
  */
 export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
 /**
- * The key prefix under which a device declares that it applies the blocked peers and app configs that the user's
- * devices share, which release 9ff840f does not. The value lists the user's devices that it knows.
+ * The prefix of the device map key that each device writes to declare that it applies the settings that the user's
+ * devices share: blocked peers and app configs. A device on the older release 9ff840f neither applies those settings
+ * nor writes this key. The value lists the user's devices that the writing device knows of.
  */
 export const FOLLOWS = 'follows/';
 /**
- * The key prefix for each device's last backup. The value has the ids of the grants that the device signed for that
- * backup, by group id.
+ * The prefix of the keys under which the device map describes each device's latest backup. The device's id follows it.
+ * A backup contains a spare key, for which the device signs a grant in each group. The value maps each group's id to
+ * the id of that grant.
  */
 export const BACKUP = 'backup/';
 /**
- * The key prefix for the list of all backups. The rest of a key is the id of the backup's grant in the device group.
+ * The prefix of the keys in the device map that record the user's backups, one key for each. A backup file holds a
+ * spare key, which has a grant in the device group, and the id of that grant follows the prefix.
  */
 export const BACKUPS = 'backups/';
 /** The key prefix for each device's read marks, receipts and mutes of each group. */
@@ -86,8 +91,9 @@ export class DeviceMap {
   }
 
   /**
-   * Whether a device of the user runs release 9ff840f: it has written its name to the map, but not the entry by which
-   * later releases declare that they apply the user's shared trust settings.
+   * Whether one of the user's devices runs release 9ff840f, which ignores the blocked peers and gossip configs that the
+   * user's devices share. Such a device has written its name to the device map, but not the `follows/` entry, by which
+   * a device on a later release declares that it applies those settings.
    */
   isOutdated(device: PeerId): boolean {
     return this.get(DEVICE + device) !== undefined && this.get(FOLLOWS + device) === undefined;
@@ -108,24 +114,29 @@ export class DeviceMap {
     return new Map(found.filter(([, value]) => value !== undefined));
   }
 
-  /** The values under a prefix as of this device's last reconciliation with the map: the base of a three-way merge. */
+  /**
+   * Returns this device's local copy of the device map's values under a key prefix, as saved when the device last
+   * reconciled its own state with the map. The next reconciliation uses the copy as the common ancestor in a three-way
+   * merge of that state and the map.
+   */
   agreed<T>(prefix: string): ReadonlyMap<string, T> {
     const saved = Object.entries(this.#group.saved(AGREED + prefix));
     return new Map(saved.map(([key, value]) => [key.slice(AGREED.length + prefix.length), value as T]));
   }
 
   /**
-   * The ids of the grants that the given devices signed in a group for their last backups. Those grants must stay valid
-   * when the devices are removed, so that the backups go on working.
+   * For each of these devices, the id of the grant that admits the spare key in the device's latest backup to this
+   * group. The device signed that grant itself. The grant must stay valid when the device is removed, so that the
+   * backup can still be restored.
    */
   backupGrantsOf(devices: readonly PeerId[], group: string): readonly string[] {
     return devices.flatMap((device) => (this.get(BACKUP + device) as BackupGrants | undefined)?.[group] ?? []);
   }
 
   /**
-   * Writes those of the values that differ from what the map has. `null` deletes one.
-   * @param agreed values that are saved only on this device, in the same commit, as the base of the next three-way
-   *   merge
+   * Writes key-value pairs to the device map, and skips those that it already has. A value of `null` deletes its key.
+   * @param agreed the values on which this device's own state and the device map now agree. They are saved in the same
+   *   commit, but only on this device, as the common ancestor for the next three-way merge of that state with the map
    */
   async write(
     values: Readonly<Record<string, unknown>>,
@@ -137,10 +148,11 @@ export class DeviceMap {
     for (const [key, value] of all) this.#pending.set(key, value);
     try {
       await this.#group.command((core) => {
-        // Write the entries to the device map. Only if the map accepts them, also save the local copy of the reconciled
-        // values, which is the base of the next three-way merge. If the map rejects them, as when it is full, this
-        // command fails. Had it saved something, the group's core would be rebuilt from disk to undo that, and the
-        // rebuilt core's updates would trigger this write again at once.
+        // Write the entries to the device map. Only if the map accepts them, also save this device's record of the
+        // values as last reconciled, against which the next reconciliation detects changes. If the map rejects the
+        // entries, as when it is full, this command fails, and must have saved nothing. Otherwise the group's core
+        // would undo the save by reloading its state from disk. A reload triggers a reconciliation, which would repeat
+        // this failing write in a tight loop.
         if (core.map.put(Object.fromEntries(all))) core.save(Object.fromEntries(toSave));
       });
     } finally {

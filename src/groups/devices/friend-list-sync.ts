@@ -19,11 +19,17 @@ export interface FriendListSyncPort {
   readonly our: PeerId;
   readonly pals: PalsHandle;
   readonly peers: RemoteAgents;
-  /** The name by which peers address the agent `hearsay/me` on the network. */
+  /**
+   * The name by which peers address `hearsay/me` on the network. Every node runs that built-in agent, which receives
+   * each friend's list of their devices.
+   */
   readonly topic: string;
 }
 
-/** A snapshot of the device group. `inside` has the user's current devices. */
+/**
+ * A snapshot of the device group, the hidden group of the user's own devices. The field `inside` lists the devices that
+ * are members of it now.
+ */
 export interface OwnDeviceState {
   readonly inside: readonly PeerId[];
   /** The user's devices, including those that were removed. */
@@ -33,8 +39,9 @@ export interface OwnDeviceState {
   /** The signed list of the user's own devices, which is sent to friends. */
   deviceList(): SignedDeviceList;
   /**
-   * `false` while the removal of one of the user's devices is still being written to disk. The signed list for friends
-   * (`deviceList`) then has the removal already, but the list of current devices (`inside`) does not.
+   * `false` while the removal of one of the user's devices is still being written to disk. During that time two fields
+   * of this object disagree: `deviceList`, the signed list of devices that is sent to friends, already includes the
+   * removal, while `inside`, the user's current devices, still has the removed device.
    */
   readonly isCurrent: boolean;
 }
@@ -68,7 +75,10 @@ export class FriendListSync {
   readonly #ours: () => OwnDeviceState;
   /** Peers that have connected, and may still be connected. */
   readonly #links = new Set<PeerId>();
-  /** The hash of the last device list that each friend was sent, and whether the friend accepted it. */
+  /**
+   * Friends are sent a signed list of the user's own devices. For each friend, this has the hash of the list that was
+   * last sent, and whether the friend accepted it.
+   */
   readonly #sentLists = new Map<PeerId, { readonly hash: string; isTaken: boolean }>();
   #changes: Subscription | undefined;
   /** The user's devices, as of the last time that the friends were reconciled with the device map. */
@@ -81,8 +91,9 @@ export class FriendListSync {
   }
 
   linked(peer: PeerId): void {
-    // If the friend has not accepted the list of the user's devices, send it again: the friend may have updated hearsay
-    // since, or added this node as a pal.
+    // This node sends each friend the list of the user's devices. If this peer refused the last list or never
+    // acknowledged it, send the list again on this new link. In the meantime the peer may have updated to a release
+    // that understands such lists, or added this node as a pal.
     if (this.#sentLists.get(peer)?.isTaken !== true) this.#sentLists.delete(peer);
     this.#links.delete(peer);
     this.#links.add(peer);
@@ -142,9 +153,9 @@ export class FriendListSync {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // The device map has a tombstone for each friend or label that the user once dropped. This friend stays, so the
-    // tombstones for the friend and for the remaining labels must be cleared. Collect them before the `await` below, so
-    // that a tombstone that arrives during it stays in force.
+    // When the user drops a friend or one of a friend's labels, a tombstone in the device map records that. The merge
+    // above has kept this friend, so any tombstones for the friend or for the labels that were kept must be cleared.
+    // Collect them before the `await` below, so that a tombstone that arrives during the wait is not cleared with them.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -157,11 +168,13 @@ export class FriendListSync {
   }
 
   /**
-   * A tombstone is a record in the device map that the user dropped a friend or a label, and is stored under the id of
-   * one of the friend's devices. This returns the ids whose tombstones apply to the device `pal`: its own and, if it
-   * became a pal automatically, that of the friend's earlier device whose labels were copied to it. Its own id is left
-   * out while any device of the user runs release 9ff840f. That release cannot clear a tombstone, so the user could
-   * never add the friend or the label again there.
+   * When the user drops a friend or one of a friend's labels, the device map records a tombstone under the id of one of
+   * that friend's devices. This returns the ids under which to look for tombstones that apply to the friend's device
+   * `pal`:
+   * - `pal` itself. It is left out while any device of the user runs release 9ff840f. That release cannot delete a
+   *   tombstone, so the user could never add the friend or the label again on such a device.
+   * - If `pal` was added automatically, as a further device of an existing friend, the id of that friend's device from
+   *   which `pal` inherited its labels.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -210,7 +223,8 @@ export class FriendListSync {
         this.#map
           .write(entries, agreed)
           .catch(() => this.#map.write({}, forLater))
-          // The disk has failed, which the node reports.
+          // If this second write fails too, the disk has failed. The node reports disk failures itself, so ignore the
+          // error here.
           .catch(() => undefined);
       },
       error: () => undefined,
@@ -224,16 +238,18 @@ export class FriendListSync {
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, topic } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
-    // Send nothing while the removal of a lost device of the user is still being written to disk. The message also
-    // names the groups from which the user's remaining devices will remove the lost one, and those may not be known
-    // correctly yet. A later correction would be ignored: a friend acts on a lost device only when first told of it.
+    // Do not send the friend the list of the user's devices while the removal of a lost device is still being written
+    // to disk. Along with that list go the groups from which the user's remaining devices will remove the lost one
+    // themselves, and until the write ends, this node may get those groups wrong. A later correction would be ignored,
+    // since a friend acts on a lost device only when first told of it.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
     // A user with only one device has no need to send friends a device list, unless the user has revoked a backup.
     // Friends must learn of that, so that they do not accept a device that is restored from it.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // If the user has lost a device, also send the list of groups in which the user's other devices can remove it. In
-    // any other group, the friend removes the lost device.
+    // If one of the user's devices was removed, as after its loss, also tell the friend which groups the user's
+    // remaining devices are in. They remove the lost device from those groups themselves, and the friend's node removes
+    // it from any other group that it shares with the lost device.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
@@ -246,9 +262,10 @@ export class FriendListSync {
 }
 
 /**
- * The writes to the device map for a peer that has become a friend on this device. The map may have tombstones, which
- * record that the user once took a label off this friend. Those for the friend's new labels are cleared if the user
- * added the friend, but not if the node added it automatically.
+ * Returns the entries to write to the device map when a peer has become a friend on this device. The map may have
+ * tombstones that record that the user once took a label off this friend. If the user added the friend by hand, the
+ * entries clear the tombstones of the labels that the friend has now. If the node added the friend automatically, those
+ * tombstones stay.
  */
 function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): Writes {
   const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
@@ -259,10 +276,10 @@ function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): 
 }
 
 /**
- * The writes to the device map for a peer that is no friend any more. If the user dropped the peer, the writes include
- * a tombstone, which also drops the devices that became pals automatically because the peer listed them as its owner's
- * other devices. If the friend merely reported the peer as a lost device, there is no tombstone, so those other devices
- * stay.
+ * The writes to the device map for a peer that is no longer a pal. If the user dropped the peer (`cause` is undefined),
+ * they include a tombstone, a record of that decision. The tombstone also drops the same friend's other devices, if
+ * they became pals automatically because this peer listed them. If the peer was dropped only because the friend
+ * reported that device as lost, no tombstone is written, and the friend's other devices stay pals.
  */
 function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };

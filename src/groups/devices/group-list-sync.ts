@@ -52,9 +52,9 @@ export interface OpenedGroup {
 }
 
 /**
- * Two devices of the user may each have created a group of the same name, and the two groups are merged only if nobody
- * else is in them. This is how long a device waits for the member list of the other device's group, in ms. A newcomer
- * to a group waits equally long for its history.
+ * How long this device waits to learn the members of a group that another device of the user has created under the same
+ * name as one of this device's groups, in ms. It needs the members because the two groups are merged only if the user
+ * is alone in both. The timeout is the same as that of a newcomer who waits for a group's history.
  */
 const VISIT_MS = 5_000;
 
@@ -169,8 +169,8 @@ export class GroupListSync {
     await group.command((core) => {
       const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
-      // If this device may remove none of the lost devices, attempt the removal anyway, so that the core refuses and
-      // gives the reason.
+      // The user has reported devices as lost. If this device is not allowed to remove any of them from the group, it
+      // tries anyway, so that the command fails with an error that gives the reason.
       if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
     });
   }
@@ -239,9 +239,10 @@ export class GroupListSync {
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // Record the groups that were just joined automatically as groups that this device already had. The next step takes
-    // any other new group for one that the user has rejoined by hand, and clears the device map's record that the user
-    // left it. That would be wrong if the user has left one of these groups meanwhile.
+    // Add the groups that were just joined automatically to `#had`, the groups that this device had at its last
+    // reconciliation. `#reconcileLeft`, below, assumes that the user has joined any group outside that set by hand, and
+    // so deletes any entry in the device map which says that the user left that group. For a group that was joined
+    // automatically, and that the user has left meanwhile, that entry must stay.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
@@ -271,8 +272,9 @@ export class GroupListSync {
   }
 
   /**
-   * Hides the groups that the user left on another device: their data stay, but `node.groups` no longer lists them. For
-   * a group that the user has rejoined on this device, it clears the device map's record that this device left.
+   * Hides the groups that the user left on another device: their data stay, but `node.groups` no longer lists them. The
+   * device map records which device left which group. If the user had left a group on this device and has now rejoined
+   * it here, this method first deletes those records for that group, so that no device goes on hiding it.
    */
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
@@ -367,9 +369,9 @@ export class GroupListSync {
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
     if (!this.#isPrivate(local.shell!) || !this.#devices.members.members.has(other.creator)) return 'no';
-    // Two devices each have a private group of this name, and only one may give its group up. The lower group id wins,
-    // except that a group with roles always beats one without. If the local group wins, wait for the other device to
-    // merge its own.
+    // Two of the user's devices each have a private group of this name, and exactly one of the groups must be merged
+    // into the other. A group of protocol v3 survives rather than one of an older version. Otherwise the group with the
+    // lower id survives. If that is this device's group, wait for the other device to do the merge.
     const isFirst = this.#map.isPublished(groupKey(ours, same)) && idOfGroup(other) > ours;
     if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
@@ -394,9 +396,10 @@ export class GroupListSync {
   }
 
   /**
-   * Whether no other person was ever in a group, or invited to it. Removing a device can invalidate both the admissions
-   * that it signed and its note in the shared map that it made an invite link. So admissions that no longer count are
-   * checked, too.
+   * Whether nobody but the user was ever in a group, or invited to it. The roster and the shared map's `invited` flag,
+   * which is set when an invite link is made, are not enough to tell: removing a device can invalidate both the `add`
+   * statements that it signed and the flag that it set. So this also looks for other people's devices in `add`
+   * statements that no longer count.
    */
   #isPrivate(shell: GroupShell): boolean {
     const ours = [...this.#devices.members.members.keys(), ...this.#out];
@@ -419,9 +422,10 @@ export class GroupListSync {
   }
 
   /**
-   * Reconciles the user's devices in one group, and the user's read marks, receipts and mutes there.
-   * @returns `false` if the work is incomplete, as when another device of the user is due to admit a missing device
-   *   first
+   * Admits and removes devices so that one group has the user's current devices. It also synchronises the user's read
+   * marks, receipts and mutes for that group with the user's other devices, through the device map.
+   * @returns `false` if the caller must retry later. For example, the user's devices try in a fixed order to admit a
+   *   new device to the group, and this device may still be waiting for an earlier one to do so
    */
   async #reconcileGroup(group: DeviceGroup, id: string, retries: number): Promise<boolean> {
     const { our } = this.#port;
@@ -443,8 +447,9 @@ export class GroupListSync {
   }
 
   /**
-   * Undoes a mistaken merge. Other devices of the user may have left this group to merge it into another, believing
-   * that only the user was in it. If the user has invited somebody to it meanwhile, this makes them rejoin.
+   * Undoes a mistaken merge of the group `id`. Other devices of the user may have left that group to merge it into
+   * another of the same name, believing that the user was its only member. If the user has meanwhile invited somebody
+   * to the group, this method makes those devices rejoin it.
    */
   async #recallMerged(shell: GroupShell, id: string): Promise<void> {
     const merged = this.#devices.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
@@ -454,9 +459,10 @@ export class GroupListSync {
   }
 
   /**
-   * Admits and removes devices so that a group has exactly the user's current devices. One device is enough to admit
-   * the others, so the devices act in a fixed order: the first acts at once, the second when its reconciliation is
-   * retried, the third at its second retry, and so on.
+   * Makes a group's members match the user's current devices: admits those that are missing, and removes those that
+   * were lost. Removals happen at once. An admission needs only one signer, so the user's devices in the group take
+   * turns in a fixed order: the first signs on its first attempt, the second only once `retries` is 1, the third once
+   * it is 2, and so on.
    */
   async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
@@ -473,16 +479,17 @@ export class GroupListSync {
     }
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
-    // Remove lost devices at once. The user's devices take turns for admissions, so that only one of them signs each,
-    // but a removal does not wait for this device's turn.
+    // Remove from the group the devices and spare keys that no longer belong to the user, as after a device was lost.
+    // Do so at once. Admissions, below, may wait until the user's other devices have had a chance to sign them, which
+    // avoids duplicate statements, but a removal must not wait.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));
     const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
     if (turn > retries) return false;
     const claimed = group.command((core) => {
-      // Work out again which of the user's devices the group lacks: the membership log may have grown while this
-      // command waited for the disk.
+      // Work out again which of the user's devices still have to be added to the group as the user's own. This callback
+      // may have been delayed by a write to disk, and the membership log may have grown meanwhile.
       const now = differencesIn(core.members, our, wanted, [], group.protocol);
       for (const device of [...now.missing, ...now.apart])
         if (core.members.mayAdd(true)) core.membership.claim(device, name);

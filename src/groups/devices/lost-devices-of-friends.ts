@@ -15,8 +15,8 @@ export interface DeviceLoss {
   /** The devices that the friend still has, without the lost ones. */
   readonly inside: readonly PeerId[];
   /**
-   * The groups in which the friend's other devices remove the lost ones. Each is named by a hash that only a member of
-   * that group can recognise ({@link groupTag}).
+   * The groups from which the friend's remaining devices will remove the friend's lost devices, so that this node need
+   * not. Each group is identified by a hash that only a member of that group can recognise ({@link groupTag}).
    */
   readonly covered: readonly string[];
 }
@@ -48,8 +48,9 @@ export function lostKey(device: PeerId): string {
  * this device lacks the authority, it raises the event `lost-device`.
  */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
-  // Skip the groups from which the friend's own devices remove the lost ones. Their removal keeps the lost device's
-  // backup valid, whereas a removal by this device would revoke that backup, which the friend may be about to restore.
+  // A friend has lost some devices. Skip the groups in which the friend's remaining devices will remove the lost ones.
+  // If the friend removes a lost device, a backup made on that device stays valid. If this node removed the device,
+  // that would also revoke the backup, which the friend may be about to restore.
   const uncovered = [...port.directory.groups].filter(
     ([, saved]) => !loss.covered.includes(groupTag(port.our, idOfGroup(saved))),
   );

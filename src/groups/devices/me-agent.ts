@@ -27,8 +27,9 @@ export const LINK_MS: number = 60 * 60 * 1000;
 export const FRIEND = 'friend/';
 
 /**
- * The storage key prefixes of the settings that the user's devices replicate. `TRUST` covers both blocked peers and app
- * configs, and `APP_TRUST` only the app configs.
+ * The storage key prefixes of the settings that are replicated between the user's devices: the blocked peers, and each
+ * app's gossip settings, such as `hear` and `tell`. `TRUST` is the prefix of both kinds. The longer prefix `APP_TRUST`,
+ * declared next, matches only the gossip settings.
  */
 export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
@@ -81,8 +82,9 @@ export interface MeAgentPort {
    */
   onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
   /**
-   * Handles membership statements about the user's own devices that a friend has sent, after noticing that this
-   * device's signed device list lacked them.
+   * Handles membership statements about the user's own devices that this device had missed, such as the removal of a
+   * lost device. This device sends friends a signed list of the user's devices. A friend who finds that list outdated
+   * sends back the statements that it lacks.
    */
   onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
 }

@@ -58,7 +58,10 @@ const PUBLIC_MEMBERS: Readonly<Record<keyof Me, true>> = {
  */
 const NAME = 'name';
 
-/** The error for a call that needs a device group when there is none. A refused call must not create one. */
+/**
+ * The error for removing a device or revoking a backup while the user has no device group, so that the id cannot be
+ * known. Callers throw it at once, because a call that fails must not create a device group as a side effect.
+ */
 function noneYet(code: ErrorCode, what: string, id: string): HearsayError {
   return new HearsayError(code, { field: 'id', message: `You have no ${what} with this id.`, value: id });
 }
@@ -72,8 +75,10 @@ export class MeHandle implements Me {
   /** The device list of each friend who has sent one, under the id of each device in it. */
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
   /**
-   * Pending while this device, after its start, may not yet know of a blocked peer or an app config that another of the
-   * user's devices has. Never rejects.
+   * Pending after a start while this device loads the settings that the user's devices share: the blocked peers, and
+   * each app's gossip config. After a restore from a backup, that includes a short wait for newer settings from the
+   * other devices. Gossip apps wait for this promise before they start. It never rejects, and is `undefined` when
+   * nothing is loading.
    */
   learnsTrust: Promise<void> | undefined;
 

@@ -26,28 +26,31 @@ export interface Newcomer {
 export interface StillThere {
   readonly group: string;
   /**
-   * The names of the group's other members, as far as this device knows them. They go on sending messages to the lost
-   * device, or to a device that is restored from the backup.
+   * The names of the group's other members, as far as this device knows them. Since the removal of your lost device or
+   * the revocation of your backup did not take effect in this group, their messages still reach that device, or any
+   * device that is restored from that backup.
    */
   readonly friends: readonly string[];
   /**
-   * The devices that the call tried to remove, and that are still in the group. Empty for a backup that nobody has
-   * restored.
+   * The devices that `me.remove` or `me.revoke` tried to remove, and that are still in the group. For `me.revoke`,
+   * these are the devices that were restored from the revoked backup, so the list is empty if that backup was never
+   * used.
    */
   readonly devices: readonly PeerId[];
   /**
    * Why the lost device or the backup still has access to the group:
-   * - `old-rules`: group protocol v1 does not allow the removal. It takes effect for a lost device once you call
+   * - `old-rules`: the group uses protocol v1, which does not allow the removal. A lost device is removed once you call
    *   `group.upgrade()`.
-   * - `not-in-group`: this device has no authority in the group, as after leaving it. Ask the member who invited you.
-   * - `limit`: this device has used up its 127 removals in the group, or the backup is not among the last 32 of the
-   *   device that made it.
+   * - `not-in-group`: this device has no right to make the removal, for example because it has left the group. Ask the
+   *   member who invited you.
+   * - `limit`: this device has already made the 127 removals that a device may make in one group. Or the backup is too
+   *   old: the data needed to revoke a backup are kept only for the 32 newest backups of each device.
    * - `failed`: the group could not be opened or written. The node goes on trying, also after a restart.
    */
   readonly reason: 'old-rules' | 'not-in-group' | 'limit' | 'failed';
 }
 
-/** A backup that can still make a device of yours. */
+/** A backup that is still valid: restoring it creates a new device that belongs to you. */
 export interface SavedBackup {
   readonly id: string;
   /** The name of the device that made the backup, if this device knows it. */

@@ -11,9 +11,9 @@ export interface DeviceDifferences {
    */
   readonly missing: readonly PeerId[];
   /**
-   * The user's devices that joined the group separately, and so count as another person there. This device can claim
-   * such a device as the user's own only if its own grant comes first in the membership log, so the list has only
-   * devices with a later grant.
+   * The user's devices that joined the group on their own, so that the group treats each as a different person. This
+   * device can fix that by signing a statement that claims them for its user. The membership rules allow it to claim
+   * only devices that were admitted after it, so only those are listed.
    */
   readonly apart: readonly PeerId[];
   /** Devices and backup keys that are no longer the user's, and are still in the group. */
@@ -34,9 +34,9 @@ export function differencesIn(
 ): DeviceDifferences {
   if (!group.mayRead(our)) return { missing: [], apart: [], lost: [] };
   const open = group.grants.filter(({ isOpen }) => isOpen);
-  // Finds the position of a device's first grant that has not ended, which decides to which person the device belongs.
-  // The position matters because a device can claim another one for its own person only if the claiming device's first
-  // grant comes earlier.
+  // Finds the position, in the group's ordered list of grants, of a device's first grant that has not been removed.
+  // That grant decides to which person the device belongs. The position matters because a device can add another member
+  // device to its own user's devices only if its own first grant comes before that device's.
   const firstOf = (device: PeerId): number => open.findIndex((grant) => grant.device === device);
   const ours = open[firstOf(our)]!;
   const isClaimed = (device: PeerId): boolean =>
@@ -51,10 +51,12 @@ export function differencesIn(
 }
 
 /**
- * The devices to remove from a group: the lost ones, and any device that a lost one has added there as the user's own
- * but that is missing from the user's list of devices, such as a thief's second device.
+ * Lists the devices to remove from a group when the user revokes lost or stolen devices. These are the `lost` devices
+ * themselves, and any device that one of them has admitted to the group as the user's own, directly or indirectly, but
+ * that is not in the user's device group, such as a thief's second device.
  * @param deviceGroup the membership log of the hidden group of the user's devices
- * @param backups ids of grants for backups that go on working
+ * @param backups the ids of the grants that the lost devices signed for the spare keys in their last backups. These
+ *   keys stay in the group, so that the user can still restore from those backups
  */
 export function withDependentDevices(
   group: MembershipLog,
@@ -63,8 +65,8 @@ export function withDependentDevices(
   backups: readonly string[],
 ): readonly PeerId[] {
   const found = new Set(lost);
-  // One pass over the grants finds even the devices that were added indirectly, since each grant comes after that of
-  // its signer.
+  // Find the devices that a lost device admitted, directly or through other devices. One pass suffices, since each
+  // grant is listed after the grant of the device that signed it.
   for (const { id, device, under, isOwn } of group.grants) {
     const isVouchedFor = deviceGroup.isIn(device) || backups.includes(id);
     const hasOtherGrant = (): boolean =>

@@ -1,22 +1,25 @@
 /**
  * Records why a pal was added or dropped: automatically, because a friend's list of devices changed, or by the user.
- * The friend graph gets the same commands in both cases, but only the user's action may end a friendship, or overrule
- * another device of the user.
+ * The friend graph gets the same commands in both cases, but the code that syncs pals between the user's devices must
+ * tell them apart. Only the user's own action may end a friendship, or override a change to that pal which was made on
+ * another of the user's devices.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 
 /**
- * Why a friend's device was added or dropped as a pal automatically. If it was added, the cause is the id of the
- * friend's known device, whose labels it inherited. If it was dropped because the friend removed it, the cause is
- * `lost`.
+ * Why this node automatically added or dropped one of a friend's devices as a pal. For an added device, the value is
+ * the id of another device of that friend, which was already a pal, and whose labels the new one inherits. The value is
+ * `lost` for a device that was dropped because the friend removed it from their list of devices.
  */
 export type FriendChangeCause = PeerId | 'lost';
 
 /**
- * The most automatic changes of pals whose cause is remembered until the sync between the user's devices reads it (our
- * choice). The limit matters on a node whose user has no other devices, where nothing ever reads them.
+ * The most devices for which this node remembers that it added or dropped them as pals automatically, because a
+ * friend's list of devices changed (our choice). An entry is deleted when the code that syncs friends between the
+ * user's devices reads it. If the user has no other devices, nothing reads the entries, and only this limit bounds
+ * them.
  */
 const MAX_CAUSES = 256;
 const CAUSES = new WeakMap<PalsHandle, Map<PeerId, FriendChangeCause>>();

@@ -17,7 +17,10 @@ export interface RevocationPort {
   readonly map: DeviceMap;
   readonly groups: GroupListSync;
   nameOf(device: PeerId): string | undefined;
-  /** Requests calls of {@link Revocation.retry}, with backoff, until one succeeds. */
+  /**
+   * Schedules another attempt to revoke backups in the groups where their revocation is unfinished. The attempt, a call
+   * of {@link Revocation.retry}, is repeated with backoff until it succeeds.
+   */
   retrySoon(): void;
 }
 
@@ -28,18 +31,28 @@ export interface RevocationPort {
 interface BackupEntry {
   readonly by: PeerId;
   readonly atMs?: number;
-  /** The ids of the backup's grants, by group id. */
+  /**
+   * For each group, by group id, the id of the grant that lets the backup's spare key admit a restored device to that
+   * group.
+   */
   readonly grants?: BackupGrants;
 }
 
-/** The identifiers by which a backup is found in a group's membership log. */
+/**
+ * A backup contains spare keys, which let a restored device into the user's groups. These identifiers serve to find
+ * such a key's grant in a group's membership log.
+ */
 interface KnownGrants {
   readonly grants: BackupGrants | undefined;
   /** The backup's spare key, which is known once the backup has been restored. */
   readonly key: PeerId | undefined;
 }
 
-/** The write-ahead intent of a backup's revocation. It is saved on this device, and not replicated. */
+/**
+ * A record that a backup still has to be revoked in some groups. It is saved before those groups are changed, so that
+ * the revocation can be resumed after a crash or a failure. It stays on this device, and is not replicated to the
+ * user's other devices.
+ */
 interface Unfinished {
   /** The device that made the backup. */
   readonly by: PeerId;
@@ -150,8 +163,9 @@ export class Revocation {
       });
     const all = await groups.openAll();
     await catchUpWithOnline([{ handle }, ...all]);
-    // Look the backup up only now. Syncing with the online members may have revealed that it was restored, or that the
-    // device that made it is in further groups.
+    // Look up the backup's grants only now, after syncing with the online members, because the sync may have revealed
+    // that somebody has restored a device from the backup. Likewise, only now list the groups that this device is not
+    // in, but that the device which made the backup may be in, since the sync may have revealed more of them.
     const [backup, elsewhere] = [this.#grantsOf(id), groups.elsewhere(maker)];
     const intent: Unfinished = { by: maker, groups: all.map((group) => group.id) };
     this.#inCall.add(id);
@@ -162,9 +176,9 @@ export class Revocation {
           if (key === undefined) core.membership.revoke(id);
           else core.remove([key]);
         }
-        // In the same commit, save the list of groups in which the backup has yet to be revoked, since a full disk or a
-        // crash may prevent any later write. Save nothing if the backup is still valid in the device group, which means
-        // that the revocation just above was refused.
+        // A backup is revoked first in the device group, as above, and then in each of the user's other groups. Save
+        // the list of those groups in the same commit as the first step, since a full disk or a crash may prevent any
+        // later write. Save nothing if the first step was refused, which leaves the backup valid in the device group.
         if (this.#makerOf(id) === undefined) core.save({ [REVOKING + id]: intent });
       });
       const results = await this.#finish(id, intent, all, backup);
@@ -185,8 +199,9 @@ export class Revocation {
       const opened = await this.#port.groups.openAll(intent.groups);
       await catchUpWithOnline(opened);
       const results = await this.#finish(id, intent, opened, this.#grantsOf(id));
-      // This retry runs in the background, with no caller to report to. So if the backup can never be revoked in a
-      // group, tell the app by an event of that group.
+      // Revocation is being retried in the background, so there is no caller to return a failure to. If a group still
+      // accepts the backup, for a reason that another retry cannot fix, emit a warning to the app on that group's
+      // handle.
       for (const [i, [still]] of results.entries())
         if (still !== undefined && still.reason !== 'failed')
           opened[i]!.handle?.warn({
@@ -214,9 +229,11 @@ export class Revocation {
   }
 
   /**
-   * Revokes a backup in the given groups. It then updates the saved list of groups in which the revocation is
-   * unfinished, so that only those in which it failed are retried.
-   * @returns the result for each group, in the order of `opened`
+   * Revokes a backup in the given groups. The groups in which the backup has yet to be revoked are listed on disk for
+   * later retries, and this method then reduces that list to the groups in which this attempt failed.
+   * @param opened the groups in which to revoke the backup
+   * @returns one array for each of those groups, in the same order. It is empty if the revocation succeeded, and
+   *   otherwise says why the backup still has access
    */
   async #finish(
     id: string,
@@ -242,13 +259,15 @@ export class Revocation {
     const grant = grants?.[id];
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
-    // Report that the backup cannot be revoked in this group, since the id of its grant is unknown. The membership log
-    // lacks the grant, because the backup was never restored, and the backup is so old that the device map no longer
-    // lists the ids of its grants.
+    // Report that the backup cannot be revoked in this group, because this device cannot identify the grant of the
+    // backup's spare key. There are two ways to identify it, and both have failed. The spare key itself becomes known
+    // only when the backup is restored, which has not happened. And the device map lists the ids of grants only for
+    // each device's most recent backups, and this backup is older.
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
     if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
-    // Rotate the group key even if the backup has no grant here because the group is newer than the backup. The group's
-    // secret is in the device map, which the holder of the backup can decrypt, and so may know the current key.
+    // A group that is newer than the backup has no grant for the backup's spare key, so there is nothing to revoke in
+    // it. Rotate its group key all the same. Anybody who has the backup can decrypt the user's device map, which holds
+    // this group's secret, and so may know the current group key.
     return handle
       .command(({ membership }) =>
         grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
@@ -278,9 +297,10 @@ export class Revocation {
       // device can write the needed ones again as its own.
       const written = Object.entries(core.map.replica.valuesBy(lost));
       core.remove(devices, map.backupGrantsOf([lost], id));
-      // The removal has invalidated the lost device's entries in the device map, so write them again as this device's
-      // own. A thief may have filled the map, and that must not stop the removal. So each kind of entry is written
-      // separately, and a write that does not fit is ignored.
+      // The removal has invalidated the entries that the lost device wrote to the device map, so write them again with
+      // this device as their author. A thief may have written more entries than this device's byte quota in the map
+      // allows, and that must not stop the removal. So the entries are written in one batch for each key prefix, and a
+      // batch that exceeds the quota is dropped.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));
     });
@@ -339,8 +359,8 @@ export class Revocation {
 }
 
 /**
- * Syncs each open group with its online members before a backup is revoked. If the backup was restored, they may have
- * the statements that show it.
+ * Syncs each open group with its online members before a backup is revoked. If somebody has restored the backup on a
+ * new device, those members may have the statements that admitted that device.
  */
 function catchUpWithOnline(groups: readonly Pick<OpenedGroup, 'handle'>[]): Promise<unknown> {
   const open = groups.flatMap(({ handle }) => handle ?? []);

@@ -23,8 +23,8 @@ import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
 export interface SignedDeviceList {
   readonly creator: PeerId;
   /**
-   * The hash that names the hidden group of the user's devices in the signatures of its statements, so that a friend
-   * can verify them. It does not reveal that group's topic.
+   * A hash that identifies the user's device group. It is part of the signing context of that group's statements, so a
+   * friend needs it to verify their signatures. It does not reveal the group's topic.
    */
   readonly name: Uint8Array;
   readonly statements: readonly Uint8Array[];
@@ -43,8 +43,9 @@ const NAME_BYTES = 32;
  */
 const MAX_STATEMENTS = 128;
 /**
- * A friend who reports a lost device lists the groups from which the friend's own devices will remove it. This is the
- * most groups in that list (our choice). A full list takes 13 KiB.
+ * When a user removes a lost device, the user's node sends each friend a list of the groups from which the user's
+ * remaining devices will remove it. Friends remove the lost device from all other groups. This is the most groups in
+ * that list (our choice). A full list takes 13 KiB.
  */
 export const MAX_COVERED = 1_024;
 
@@ -77,14 +78,16 @@ export function signedDeviceList(group: GroupCredentials, statements: readonly U
 }
 
 /**
- * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only the changes
- * since the last list apply, so a device that the user has dropped is not added again. The list of a blocked person,
- * friend or not, is saved, too, so that the block covers all their devices.
- * @param learn called before pals change, since all devices of a friend count as one person
- * @param remove ends the access of newly lost devices to this node's groups
+ * Handles the signed list of a person's devices that a peer has sent. If that person is a friend, the devices become
+ * pals, until the friend removes them from the list. Only the changes since the last list apply, so a device that the
+ * user has dropped is not added again. The list of a blocked person, friend or not, is saved, too, so that the block
+ * covers all their devices.
+ * @param learn receives the verified list before any pal is added or dropped, so that the node already knows which
+ *   devices belong to the same person
+ * @param remove removes from this node's groups the devices that the friend has newly reported as lost
  * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is neither a friend nor
  *   blocked
- * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
+ * @throws HearsayError `HEARSAY_OVERLOADED` if a device cannot be added because the list of pals is full
  */
 export async function receiveDeviceList(
   pals: PalsHandle,
@@ -101,11 +104,13 @@ export async function receiveDeviceList(
   const before = saved.get(key) as KnownDevices | undefined;
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
-  // Ignore the device list unless a pal or a blocked person has sent it, or a pal has signed part of it. Otherwise any
-  // stranger could make this node spend time on verifying signatures.
+  // The peer has sent a list of its owner's devices, made of signed membership statements. Ignore it unless the peer is
+  // a pal, a pal has signed one of the statements, or the list concerns a person whom the user has blocked. Otherwise
+  // any stranger could make this node spend time on verifying signatures.
   if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
-  // Refuse a device list if its sender already appears in a friend's saved list of another device group. Otherwise a
-  // stolen device could found a new device group, and so escape its removal.
+  // People send their friends a signed list of their devices, which names their device group. Refuse this list if its
+  // sender is a device in a list that was saved earlier for a different device group. Otherwise a stolen device could
+  // create a new device group, in which its owner cannot remove it, and so remain this node's pal.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
   const known = devicesIn(peer, shown, before);
@@ -118,8 +123,8 @@ export async function receiveDeviceList(
   const removing = isLoss ? remove({ lost, inside, covered }) : undefined;
   await Promise.allSettled([removing]);
   learn(known);
-  // If the new device list drops a device that the user has blocked, block the list's sender, too: a person must not
-  // escape a block by replacing the device.
+  // A peer has sent an updated list of its user's devices. If the update removes a device that this node has blocked,
+  // block the sending peer, too: a person must not escape a block by replacing the blocked device.
   if (lost.some((device) => blocked.has(device) && before?.inside.includes(device) === true)) await pals.block(peer);
   if (friend === undefined) return [key, known];
   const added = inside.filter((device) => before?.inside.includes(device) !== true);
@@ -138,8 +143,8 @@ async function changeDevices(
 ): Promise<void> {
   const targets = new Set(pals.targets());
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
-  // Drop the friend's lost devices before adding new ones, so that a lost device goes even if the additions fail
-  // because the list of pals is full.
+  // Remove the devices that the friend has lost from this node's pals before adding the friend's new devices. Adding
+  // can fail when the list of pals is full, and such a failure must not leave a lost device among the pals.
   for (const device of lost.filter((one) => targets.has(one))) {
     noteCause(pals, device, 'lost');
     await PalsHandle.drop(pals, device);
@@ -151,10 +156,11 @@ async function changeDevices(
 }
 
 /**
- * If a friend's device has sent a device list that lacks removals which this node knows from the friend's other
- * devices, sends it those statements. Otherwise, if the friend's devices are never online together, that device would
- * go on admitting a lost one to the friend's groups.
- * @param data the device list that it sent, which {@link receiveDeviceList} has accepted
+ * Helps a friend's device catch up on removals. Each device of a friend sends this node a device list: the signed
+ * statements that say which devices belong to that friend. If the list lacks a removal that this node has learned from
+ * the friend's other devices, this sends the missing statements back. Without that, if the friend's devices are never
+ * online together, the sender would go on admitting a removed device, such as a lost one, to the friend's groups.
+ * @param data the device list that `peer` sent, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
   { peers, topic }: { readonly peers: RemoteAgents; readonly topic: string },
@@ -164,14 +170,15 @@ export function returnMissing(
 ): void {
   const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
   const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
-  // Send the friend's device the membership statements that its list lacked, without a retry. If they are lost, the
-  // friend's device sends its outdated device list again at its next start, which repeats this step.
+  // A friend's device has sent a signed list of that friend's devices, made of membership statements. If the list lacks
+  // a removal that this node knows of, reply with the missing statements. The reply needs no retry: if it is lost, the
+  // device sends its outdated list again at its next start, and gets another reply.
   if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 
 /**
- * Takes the statements about the user's own devices that a friend has sent because this device had missed them, and
- * returns those with valid signatures.
+ * Parses a list of membership statements of the user's device group, and returns those with valid signatures. A
+ * friend's node sends such a list when it notices that this device has missed the removal of one of the user's devices.
  */
 export function returnedStatements(group: GroupCredentials, data: unknown): readonly Uint8Array[] {
   const statements = shape.shape.statements.safeParse(data).data ?? [];
@@ -183,8 +190,11 @@ export function isRemoval(signed: Uint8Array): boolean {
 }
 
 /**
- * Verifies a peer's signed device list, and evaluates it together with the statements known from its earlier lists.
- * @returns `undefined` if a signature is invalid, or the peer is not a current device
+ * Verifies a signed device list, by which a friend shows which devices are theirs. The list consists of the membership
+ * statements of that friend's device group. Computes the friend's current and removed devices from those statements,
+ * together with the ones from earlier lists (`before`).
+ * @returns `undefined` if a signature is invalid, the list names a different creator of the device group than earlier
+ *   lists did, or `peer` is not one of the current devices
  */
 function devicesIn(
   peer: PeerId,

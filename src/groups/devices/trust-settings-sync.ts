@@ -34,8 +34,9 @@ export interface MyTrustPort {
   /** The device map and the current devices. `undefined` while there is no device group. */
   devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
   /**
-   * Tells the running apps to read two things again: their replicated settings, and the warnings about devices of the
-   * user that lack those settings.
+   * Notifies the running apps that the settings which the user's devices share (blocked peers and each app's gossip
+   * config) may have changed. The apps then reread those settings, and also the current warnings that another device of
+   * the user lacks or ignores them.
    */
   trustChanged(): void;
 }
@@ -98,9 +99,9 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Schedules a reconciliation of the trust settings.
-   * @param what the peers that the user has blocked or unblocked, or the name of the app whose config has changed.
-   *   Absent after a change of the map that the user's devices replicate
+   * Schedules a merge of this device's blocked peers and app configs with those of the user's other devices.
+   * @param what the local change: the peers that the user has blocked or unblocked, or the name of the app whose config
+   *   has changed. Absent if the change was in the device map, the key-value map that the user's devices share
    */
   changed(what?: BlockChange | string): void {
     if (typeof what === 'string') this.#stale.add(what);
@@ -124,8 +125,9 @@ export class TrustSettingsSync {
   }
 
   /**
-   * The app configs and blocked peers, as versioned registers, to send to a device that is being linked, up to
-   * `maxBytes`. Configs come first. Registers that do not fit reach the device later, through the device map.
+   * Returns the user's app configs and blocked peers, each with its version vector, to send to a new device that is
+   * joining the user's device group. The result is limited to `maxBytes`, and configs come first. Settings that do not
+   * fit reach the new device later, through the device map.
    */
   async forWelcome(maxBytes: number): Promise<AllTrust> {
     await this.reconciled();
@@ -175,9 +177,10 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Applies and saves the blocked peers and app configs that were merged from all of the user's devices. Peers are
-   * blocked in the friend graph first, and the merged settings are saved afterwards. In the other order, a crash in
-   * between would leave a saved block that is not in force, which looks as if the user had unblocked the peer.
+   * Applies and saves the list of blocked peers and the apps' gossip configs, as merged from all of the user's devices.
+   * Peers are blocked in the friend graph first, and the merged list is saved afterwards. In the other order, a crash
+   * in between would leave a peer on the saved list that the friend graph does not block. This device detects the
+   * user's changes by comparing those two, so it would conclude that the user had unblocked the peer.
    */
   async #apply(all: AllTrust): Promise<void> {
     const { our, pals, invites, save, trustChanged } = this.#port;
@@ -220,10 +223,10 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Finds the user's local changes to the block list, by comparing the peers that are blocked now with the saved copy
-   * of the replicated list. That list is split into shards by peer id.
-   * @returns the shards in which the user has blocked or unblocked somebody, with a new version vector for each such
-   *   peer
+   * Finds the peers that the user has blocked or unblocked on this device, by comparing the peers that are blocked now
+   * with this device's saved copy of the block list that all the user's devices share. That list is split into shards
+   * by peer id.
+   * @returns the changed shards, in which each newly blocked or unblocked peer has a new version vector
    */
   #blocks(): AllTrust {
     const { our, pals, clock } = this.#port;
@@ -263,8 +266,10 @@ export class TrustSettingsSync {
 }
 
 /**
- * Merges all copies of one app's config, or of one shard of the list of blocked peers. It skips malformed settings, so
- * that one broken device cannot stop the user's other devices from syncing.
+ * Merges the versions of one set of settings that a user's devices share, such as the version saved locally and the one
+ * in the device map. `key` names the set: either one app's gossip config, or the blocked peers whose ids start with a
+ * given byte. Malformed settings are skipped, so that one broken device cannot stop the user's other devices from
+ * syncing.
  */
 function mergedAt(key: string, copies: readonly unknown[]): Registers {
   const isBlocks = key.startsWith(BLOCKS);

@@ -9,10 +9,11 @@ import type { Store } from '../../store/store.ts';
 const KEY = 'name';
 
 /**
- * Reads the user's name. A name that was saved by a rename wins, as long as the app passes the same name as it did at
- * the time of that rename. Otherwise the app's name wins.
+ * Reads the user's name. The app passes a name at each start, but the user can also be renamed while the node runs, and
+ * that new name is saved. The saved name is returned as long as the app still passes the name that it passed before the
+ * rename. Otherwise `given` is returned.
  * @param given the user's name that the app passed at this start
- * @returns `undefined` if there is none
+ * @returns `undefined` if the user has no name
  */
 export async function readName(store: Pick<Store, 'readMeta'>, given: string | undefined): Promise<string | undefined> {
   const saved = dataIn(await store.readMeta(KEY));

@@ -7,7 +7,10 @@ import type { ChunkRange } from './chunk-layout-and-hashes.ts';
 import { KEY_BYTES } from './transfer-encryption.ts';
 
 export interface ChunkRequest extends ChunkRange {
-  /** The number of the bulk transfer that answers the request. */
+  /**
+   * An id that the requester chooses. The responder labels the file data that it sends back with this id, so that the
+   * requester can match the data to this request.
+   */
   readonly number: number;
   /** The one-time key that encrypts the response. */
   readonly key: Uint8Array;

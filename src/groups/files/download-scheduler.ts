@@ -35,8 +35,8 @@ const SLOW_MS = 300;
 /** A request fails after this long without data, in ms. */
 const TIMEOUT_MS = 10_000;
 /**
- * The retry delays for a member that lacked the file, and for one that was busy or whose link broke, in ms (our
- * choice).
+ * How long a download waits before it asks a member again who did not have the file, in ms. The next constant,
+ * `SOON_MS`, is the wait for a member who was busy or whose link broke (both our choice).
  */
 const RETRY_MS = 30_000;
 const SOON_MS = 200;
@@ -117,7 +117,10 @@ class Download {
     if (this.#states[chunk + 1] === HERE) this.set(chunk, state);
   }
 
-  /** Continues the download at the chunk that the app is reading. */
+  /**
+   * Call it when the app reads this chunk of a file that is still downloading. The download then continues from that
+   * chunk, so that the data which the app is waiting for are requested first.
+   */
   read(chunk: number): void {
     this.#next = chunk;
   }
@@ -258,7 +261,10 @@ export class DownloadScheduler {
     this.#ask(nowMs);
   }
 
-  /** Notes that a piece of a response has arrived. */
+  /**
+   * Records that more bytes have arrived in response to the request for a file chunk with this request number. The
+   * first bytes of a response also give a measurement of the round-trip time to the peer.
+   */
   receivedPiece(number: number, nowMs: number): void {
     const request = this.#requests.get(number);
     if (request === undefined) return;

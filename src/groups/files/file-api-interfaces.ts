@@ -91,9 +91,9 @@ export interface FilesPort {
   /** Fetches a file from the group's keepers. `undefined` if none of them has all of it. */
   kept(file: string): Promise<Uint8Array | undefined>;
   /**
-   * Copies a file from another of the node's groups into this one, provided that this device has sent it here. Never
-   * rejects.
-   * @returns whether the other group is still downloading the file, so that the copy follows soon
+   * Copies a file from another of the node's groups into this group, but only if this device has sent a message in this
+   * group with that file attached. Never rejects.
+   * @returns true if the other group is still downloading the file, which will be copied once it is complete
    */
   copy(file: string): Promise<boolean>;
   /** Called when a file is complete on this device. */

@@ -91,11 +91,13 @@ export class Files {
   readonly #servingBytes = new Map<PeerId, number>();
   /**
    * For each file attached since the node started, the encryption key of its latest attachment. Each attachment has a
-   * new key, so this shows whether a file was attached again after the message that is being taken back.
+   * new key. So when a message is taken back, a key here that differs from the one in the message shows that the user
+   * has attached the same file again, and that the file must not be deleted.
    */
   readonly #attached = new Map<string, string>();
   /**
-   * The `reject` functions of the imports of files that are still reading the app's data, so that `close` can end them.
+   * The `reject` functions of the promises for files that are still being copied from the app into the file store.
+   * Closing this adapter calls them, since a stream that the app supplied may never end.
    */
   readonly #taking = new Set<(error: Error) => void>();
   /** The file whose download finished or began last. It is never evicted, however large it is. */
@@ -105,8 +107,9 @@ export class Files {
   readonly #deleting = new Set<string>();
   #isClosed = false;
   /**
-   * An upper bound on the total size of the files that others have sent. The exact sum is computed only when this bound
-   * exceeds the quota.
+   * An upper bound on the total size, in bytes, of the files from other members that this device stores for the group.
+   * It grows with each download, and is recomputed from the stored files only when it exceeds the disk quota for such
+   * files.
    */
   #takenBytes: number;
   #cancelTick: (() => void) | undefined;
@@ -166,11 +169,11 @@ export class Files {
   }
 
   /**
-   * Whether the user still needs a file that a take-back would delete. That is so in two cases: the user has attached
-   * the file again, for a future message; or this device attached the file, and all taken-back messages that name it
-   * are other people's.
-   * @param keys the encryption keys of the attachments that were taken back. Each attachment has a new key, so any
-   *   other key shows that the file was attached again
+   * Whether to keep a file although the messages that it was attached to have been taken back. It is kept in two cases:
+   * the user has attached the file again, for a future message; or the file was originally added on this device, and
+   * only other people's messages with it were taken back (`isOurs` is false).
+   * @param keys the encryption keys of the attachments that were taken back. Attaching a file generates a new key each
+   *   time, so a key that is not in this list shows that the file was attached again
    */
   isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
     const key = this.#attached.get(file);
@@ -350,8 +353,8 @@ export class Files {
   }
 
   /**
-   * The reason with which to refuse a request for a chunk that this device lacks. If the file is partial, this also
-   * resumes its download.
+   * Returns the reason to give a peer that requests a chunk which this device does not have. If this device has stored
+   * part of the file, this method also resumes downloading the rest.
    */
   #lacks(file: string): string {
     if (!this.#store.files.has(file)) return LACKS;
@@ -479,8 +482,9 @@ export class Files {
       if (this.#loads.has(file)) this.#leaveOut(file);
       await this.#store.remove(file);
     }
-    // Recompute the upper bound on the size of others' files. Running downloads are added in full, since one that has
-    // just begun may not be in the file store's list yet.
+    // Recompute the upper bound on the total size of the files that other members have sent, which is checked against
+    // the disk quota. The full size of each running download is added, since a download that has just begun may not be
+    // listed among the stored files yet.
     this.#takenBytes =
       bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
   }

@@ -26,8 +26,9 @@ export interface Erasure {
    */
   readonly keys: readonly string[];
   /**
-   * True if this user wrote one of the taken-back messages that attached the file. If other people wrote them all, and
-   * this device has attached the file itself, the file is not deleted.
+   * True if this device's user wrote at least one of the taken-back messages to which the file was attached. If it is
+   * false and the app on this device has itself added the same file with `attach`, the file is not deleted, so other
+   * people's take-backs cannot delete the user's own file.
    */
   readonly isOurs: boolean;
 }
@@ -38,7 +39,10 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
    * directory.
    */
   readonly dir: string | undefined;
-  /** The name of the group's folder or database. */
+  /**
+   * The name of the folder (in a browser, the IndexedDB database) that stores this group's files. It is a hash of the
+   * group's local name.
+   */
   readonly group: string;
   /** Whether any stored message has an attachment. */
   hasFiles(): boolean;
@@ -104,8 +108,9 @@ export class LazyGroupFiles {
       if (value !== undefined && typeof value !== 'string')
         throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
     const checked = sourceOf(source);
-    // Refuse once the group has closed. If the app has reopened it, the new instance has its own index of the folder,
-    // and would never see a file that this old instance adds.
+    // Refuse to attach a file once the group has closed. If the app has reopened the group, a new instance of this
+    // class has its own in-memory index of the group's stored files, and would never see a file that this old instance
+    // adds.
     if (this.hasEnded) throw closed();
     return (await this.#open()).attach(checked, { name, type });
   }

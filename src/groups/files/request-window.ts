@@ -55,7 +55,7 @@ interface Best {
 }
 
 export class RequestWindow {
-  /** When the member came online, in ms. */
+  /** The time, in ms, at which this device first saw online the group member from which it requests file chunks. */
   sinceMs: number | undefined;
   /** True if the link to the member goes through a relay. */
   isRelayed = false;

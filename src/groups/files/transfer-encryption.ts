@@ -6,7 +6,10 @@ import { hasAes, openAes, sealAes } from '#ciphers';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 
-/** The numbers that name the ciphers on the wire, in the field `form`. */
+/**
+ * The wire codes of the two ciphers for file transfer, AES-256-GCM and ChaCha20-Poly1305. A request for a file chunk
+ * and its response each name a cipher by this code, in their `form` field.
+ */
 const AES = 0;
 const CHACHA = 1;
 
@@ -17,7 +20,10 @@ export const TAG_BYTES = 16;
 const NONCE = new Uint8Array(12);
 const NONE = new Uint8Array(0);
 
-/** The cipher that this device requests. */
+/**
+ * The number that identifies the cipher with which this device asks other members to encrypt file chunks for it:
+ * AES-256-GCM if the platform has it, and otherwise ChaCha20-Poly1305.
+ */
 export function preferredCipher(): number {
   return hasAes() ? AES : CHACHA;
 }

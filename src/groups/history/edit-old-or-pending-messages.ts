@@ -13,8 +13,10 @@ import type { MessageChange, Entry } from '../messages/message-log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
 /**
- * Deletes a message that waits to be copied into this group, and its files. The message is in no log yet, so no
- * take-back would erase it.
+ * Deletes a message, and its attached files, that the user wrote in a private group which this group has replaced, and
+ * that has yet to be copied into this group's log. A take-back cannot do this, since it erases only messages that are
+ * in the log.
+ * @param origin the hash of the original message
  */
 export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, origin: string): void {
   const all = pendingCopiesIn(group);

@@ -29,7 +29,10 @@ export class HistoryView<T> {
     this.history = history;
   }
 
-  /** The subjects behind `messages$` and `history$`, which the handle completes when it ends. */
+  /**
+   * The RxJS subjects that feed the app's streams `messages$` and `history$`. They are exposed so that the app's
+   * `Group` object can complete both streams when the group closes.
+   */
   get subjects(): readonly [messages: Subject<Message<T>>, lists: Subject<readonly Message<T>[]>] {
     return [this.#new, this.#list$];
   }

@@ -90,8 +90,8 @@ export class History<T> {
   #pending: Stored<T>[] = [];
   readonly #older = new ScrollbackIterator();
   /**
-   * Messages that arrived late, and sort before the start of the visible history. They become visible when the app asks
-   * for older messages ({@link showOlder}).
+   * The app may be shown only the newest part of a group's history. These messages arrived late, and sort before the
+   * start of that part. The app sees them once it asks for older messages ({@link showOlder}).
    */
   #early: Stored<T>[] = [];
   /**
@@ -171,9 +171,10 @@ export class History<T> {
   }
 
   /**
-   * Loads the entries of a core that has started, or was rebuilt from disk. Entries older than the part of the history
-   * that the app shows are not decoded until it asks for older messages.
-   * @returns messages that can be shown for the first time, in order
+   * Loads the group's stored log entries into the history, after the group's state machine has started or was rebuilt
+   * from disk. Entries older than the messages that the app currently shows are not decoded until the app asks for
+   * older messages.
+   * @returns the messages that the app can now be shown for the first time, in order
    */
   restore(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
     const isKnown = ({ author, number }: Entry): boolean => this.#stored.has(idOf(author, number));
@@ -244,7 +245,11 @@ export class History<T> {
     this.#insert(this.#pending.filter((stored) => this.#read(stored)));
   }
 
-  /** Adds entries that have just been stored. @returns messages that can be shown for the first time, in order */
+  /**
+   * Adds entries to the history that the app sees, after the group's message log has stored them.
+   * @returns the messages among them that are visible to the app and have not been delivered to it before, in the
+   *   group's total order
+   */
   add(entries: readonly Entry[], isNew: boolean): readonly Message<T>[] {
     const [read, added]: [Stored<T>[], string[]] = [[], []];
     const changed = entries.flatMap((entry) => this.#changes.add(entry) ?? []);
@@ -301,9 +306,9 @@ export class History<T> {
     const ours = Object.entries(numbers).filter(([author]) => this.#senders.get(author as PeerId)?.me === true);
     const advances = this.#receipts.add(person.id, Object.fromEntries(ours));
     for (const [author, after, upTo] of advances) {
-      // Find the messages that the receipt newly covers. Its range of sequence numbers has gaps, such as the entries of
-      // apps, and after a restore from a backup it can be far longer than the history. In that case, scan the stored
-      // ids instead of the range.
+      // Find the messages that the receipt newly confirms: this author's sequence numbers above `after`, up to `upTo`.
+      // Not every number belongs to a chat message, since app entries use numbers too, and a restore from a backup can
+      // skip very many. So if there are more numbers than stored messages, scan the stored ids instead.
       const ids =
         upTo - after <= this.#stored.size
           ? Array.from({ length: upTo - after }, (_, i) => idOf(author, after + 1 + i))
@@ -324,8 +329,9 @@ export class History<T> {
   }
 
   /**
-   * Rebuilds the view after the people, their names, the muted ones or the schema changed.
-   * @returns messages that can be shown for the first time, in order
+   * Rebuilds the list of messages that the app sees. Call it after a change to the group's people, their names, the set
+   * of muted senders, or the schema that validates messages.
+   * @returns the messages that have become visible for the first time, in order
    */
   reread({
     people,
@@ -427,8 +433,9 @@ export class History<T> {
   }
 
   /**
-   * Recomputes how the app sees one message, after something that concerns it was added or dropped: an edit, a
-   * take-back, a receipt, or a duplicate that its author signed again.
+   * Recomputes one message as the app sees it, after a related entry was added or dropped. That may be an edit of the
+   * message, its take-back, a receipt for it, or a copy of it that its author signed under a new id, as when repairing
+   * a fork of the author's log.
    */
   #refresh(id: string): void {
     const stored = this.#stored.get(id);
@@ -448,8 +455,9 @@ export class History<T> {
     const { id, entry, isNew, isReported } = stored;
     const { author, data, at, order, seenAt = at } = entry;
     stored.rank = entry.number === 0 ? at : this.#order.rankOf(entry);
-    // Sequence number 0 marks a message of the user that waits to be copied from a replaced private group. Show it as
-    // the user's own even if this device has not been admitted yet, and so is not among the group's known senders.
+    // When a private group is merged into this group, its messages have sequence number 0 until this device has signed
+    // them again here. The user wrote them, so show them as the user's own, even if this device has not been admitted
+    // to this group yet and the lookup of the author therefore fails.
     const from = this.#senders.get(author) ?? (entry.number === 0 ? this.#senders.self : undefined);
     stored.message = undefined;
     if (from === undefined || !isForReaders(entry)) return false;
@@ -463,9 +471,10 @@ export class History<T> {
     const value = changed ?? this.#validated(data, isReported ? undefined : from.id);
     stored.isReported ||= value === undefined;
     if (value !== undefined)
-      // The displayed time `at` is never later than the message's arrival, even if the author's clock was ahead. Under
-      // group protocol v1, the sort key is itself a wall-clock time, corrected by the author's later messages, so it is
-      // shown in place of the signed time.
+      // The displayed time `at` is capped at the time when this device stored the message, in case the author's clock
+      // was ahead. In group protocol v1, messages sort by their authors' wall clocks. There, if the author's clock went
+      // back, so that a later message of that author has an earlier time, this message sorts by that earlier time and
+      // shows it.
       stored.message = {
         id,
         from,

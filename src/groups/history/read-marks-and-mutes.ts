@@ -50,8 +50,12 @@ export interface PersonalPort<T> {
 }
 
 /**
- * The database keys of the user's read marks, receipts and mutes, among the app's saved values. Older releases (up to
- * version 5 of the on-disk data format) saved no read marks by author, but one position in the history under `read`.
+ * The keys of the user's own state for a group, among the group's saved values:
+ * - `marks`: for each author, the sequence number of the last message that the user has read.
+ * - `read`: one position in the history, which releases up to version 5 of the on-disk format saved instead of `marks`.
+ * - `got`: the delivery receipts that other people have sent for the user's messages.
+ * - `muted`: the ids of the peers that the user has muted.
+ * - `mutes`: the latest mute or unmute of each peer, with a version number by which the user's devices merge them.
  */
 const [MARKS, POSITION, GOT, MUTED, MUTES] = ['marks', 'read', 'got', 'muted', 'mutes'] as const;
 const BASELINE = 'baseline';
@@ -206,10 +210,11 @@ export class PersonalStore<T> {
   }
 
   /**
-   * Mutes or unmutes people.
-   * @param choose returns for each person whether to mute, and, if the choice applies on all of the user's devices, a
-   *   version number: among those devices the highest wins. It runs inside the commit, since another call may change
-   *   the mutes first
+   * Mutes or unmutes people, and saves the result.
+   * @param choose returns the changes, each as `[person, isMuted, version]`. `version` is `undefined` for a change on
+   *   this device only. For a change on all of the user's devices, it resolves conflicts: the highest version wins.
+   *   `choose` receives the current mutes, and runs in the same atomic step that saves its result, so that it sees any
+   *   change that a concurrent call has made in the meantime
    */
   async #setMutes(
     choose: (mutes: PersonalState['mutes']) => readonly (readonly [PeerId, boolean, number | undefined])[],

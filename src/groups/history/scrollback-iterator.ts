@@ -46,7 +46,10 @@ export class ScrollbackIterator {
     return newest;
   }
 
-  /** Removes and returns all messages, each author's newest first. */
+  /**
+   * Empties this iterator, and returns the messages that it had yet to yield. They are grouped by author, and sorted
+   * newest first within each author.
+   */
   takeAll(): readonly Entry[] {
     const all = [...this.lines.values()].flatMap((line) => line.reverse());
     this.clear();

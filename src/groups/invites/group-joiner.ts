@@ -34,8 +34,8 @@ export class GroupJoiner {
   }
 
   /**
-   * Joins the group, and waits for its history.
-   * @param as the local name for the group. By default, it is the inviter's
+   * Joins the group to which this node was invited, and waits for the group's earlier messages to arrive.
+   * @param as the local name for the group. It defaults to the name that the inviter uses for the group
    */
   async join(inviter: JoinRoute, as: string | undefined, keep: Retention): Promise<AnyHandle> {
     const wasHere = as !== undefined && this.#directory.groups.has(as);
@@ -59,8 +59,9 @@ export class GroupJoiner {
   }
 
   /**
-   * Asks the inviter for the welcome, which has the group's credentials. If this device has left the group before, its
-   * goodbye has to arrive first: an inviter who still takes it for a member signs no new grant.
+   * Asks the inviter to admit this device, and returns the inviter's reply, which has the group's credentials. If this
+   * device has left the group before, it must first finish delivering its goodbye to the group: an inviter who still
+   * takes the device for a member signs no new grant for it.
    */
   async #welcome(inviter: JoinRoute): Promise<GroupWelcome> {
     const { groupId } = inviter;
@@ -77,17 +78,18 @@ export class GroupJoiner {
   }
 
   /**
-   * Rejoins a group that this device had left. At the first request, the inviter had not received this device's
-   * goodbye, still took the device for a member, and signed no grant. So this method waits until the goodbye is
-   * delivered, and asks again.
+   * Retries joining a group that this device had left earlier. The first join request had no effect: the inviter had
+   * not yet received this device's goodbye (its removal of itself), so it took the device for a member and signed no
+   * new grant. This method waits until the goodbye is delivered, and then asks the inviter again.
    */
   async #return(handle: AnyHandle, inviter: JoinRoute, isRead: () => boolean): Promise<void> {
     await (await handle.departures()).isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
     if (!handle.shell!.members.hasLeft) return;
-    // The rejoin has failed, so forget that this invite was used. Otherwise a retry with the same link would only open
-    // the saved group, without asking the inviter for a grant.
+    // This device has failed to rejoin the group, so clear the saved record that it has used this invite link.
+    // Otherwise a retry with the same link would only open the group's local copy, without asking the inviter to admit
+    // the device.
     await this.#directory.change(handle.name, { invite: undefined });
     throw goodbyePendingError();
   }
@@ -104,13 +106,18 @@ export class GroupJoiner {
       await Promise.race([inviter.welcome(), firstValueFrom(handle.after(RECHECK_MS))]);
     } catch (error) {
       if ((error as HearsayError).code !== 'HEARSAY_NOT_A_MEMBER') return;
-      // Forget the invite, or a retry with the same link would open the saved group and so seem to succeed.
+      // The join has failed, so delete the note in the group's saved record that this invite was used. Otherwise a
+      // retry with the same invite link would skip asking the inviter, open the group that the failed join left on
+      // disk, and appear to succeed.
       await this.#directory.change(handle.name, { invite: undefined });
       throw error;
     }
   }
 
-  /** Whether the user has been in the group on another device, whose read marks then apply here. */
+  /**
+   * Whether another of the user's devices is already a member of the group, and has published its profile there. If so,
+   * joining does not mark the whole history as read, since that device has recorded which messages the user has read.
+   */
   #hasSiblingIn({ shell }: AnyHandle): boolean {
     const siblings = (this.#running.own?.inside ?? []).filter((device) => device !== this.#port.our);
     return siblings.some((device) => shell!.members.isIn(device) && shell!.members.hasProfile(device));
@@ -156,15 +163,17 @@ export class GroupJoiner {
   }
 
   /**
-   * Checks that the local name for the group to be joined is free, before the invite link is used up. Only if an
-   * existing group may have that name does it ask the inviter which group the link is for.
+   * Checks that no other group on this device blocks the local name that the joined group would get, so that a name
+   * clash fails before the invite link is used up. That name is `as` or, without it, the one that the inviter reports.
+   * The inviter is asked which group the link is for only if a clash is possible.
    */
   async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
     if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
       if (as === undefined) throw error;
     });
-    // An any-member link names its group itself, so the id is known even if no member answers, or all refuse.
+    // Check whether this device has the group already. An any-member invite link contains the group's id, so this works
+    // even if no member answered the request above, or all of them refused it.
     const known = this.#directory.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
     if (known === undefined) await this.#expectFreeName(as ?? invitedTo?.name, as !== undefined);
   }
@@ -193,8 +202,10 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // Report the existing group of this name as not empty (`written`) even if it looks empty here, provided that
-    // another of the user's devices is in it. That device may have written there while this one was offline.
+    // The user already has a group with the requested local name, and no other person is in it. Return `written`, which
+    // means that the group may have content and must not be replaced without the user's consent, if it has an unexpired
+    // invite, if something was written in it, or if another of the user's devices is a member. That device may have
+    // written in the group while this one was offline.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 

@@ -72,11 +72,15 @@ export interface SavedGroup extends GroupCredentials {
   readonly isHidden?: boolean | undefined;
   /** The id of a group in which the user wrote alone, and whose content the user chose to copy into this one. */
   readonly replaces?: string;
-  /** True if this device has accepted another invite link to the group, and has not seen the new grant arrive. */
+  /**
+   * True if this device already knew the group when it accepted an invite link to it, as when it rejoins after a
+   * removal, and has not yet seen the statement that admits it through that link.
+   */
   readonly isAwaited?: boolean | undefined;
   /**
-   * Set if this device has been in the group before, and left. The agent `groups` fills it in from its saved record of
-   * that membership.
+   * Set if this device has been in the group before, and left. It has the signed statements by which the device left,
+   * and the sequence number and Lamport timestamp of its last message. These are saved separately on leaving, and
+   * copied here when the device joins again.
    */
   readonly past?: PastMembership;
   /** True if the node has started from a copy of its data directory since the group was last opened. */
@@ -84,7 +88,11 @@ export interface SavedGroup extends GroupCredentials {
 }
 
 export interface Predecessor extends GroupCredentials {
-  /** True if an earlier release has copied all of this group's content into the group that replaces it. */
+  /**
+   * True if this replaced group's content has already been copied into the group that replaces it, and must not be
+   * copied again. Only earlier releases of hearsay wrote this flag. The current one just reads it from their saved
+   * data.
+   */
   readonly isCopied?: boolean;
   readonly before?: Predecessor;
 }
@@ -131,8 +139,9 @@ export interface GroupWelcome extends GroupCredentials {
 }
 
 /**
- * The link key and the user's name with which this device last tried to join by each any-member link, by the hash of
- * its token.
+ * This device's latest attempt to join a group through each any-member invite link, keyed by the hash of the invite's
+ * token. It records the link key and the display name that the device used, so that a retry after a crash or a rename
+ * signs the same statements again.
  */
 export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly atMs: number }>>;
 
@@ -153,7 +162,10 @@ export type DirectoryCommand =
    * the peer needs in order to answer, and is sent first, in a poke.
    */
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
-  /** Leaves the subscription of an `ask` that got no answer. */
+  /**
+   * Cancels an unanswered request to a peer's `groups` agent. The request was made by subscribing to `path`, so this
+   * ends that subscription.
+   */
   | { readonly type: 'cancel'; readonly peer: PeerId; readonly path: string }
   | { readonly type: 'attempts'; readonly attempts: Attempts }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
@@ -182,7 +194,10 @@ export interface DirectoryPort {
    * full.
    */
   admit(group: string, invite: SavedInvite, device: PeerId, name: string): Promise<GroupWelcome>;
-  /** Loads the member's side of links that any member can honour. */
+  /**
+   * Loads, on demand, the handlers by which this device, as a member of a group, answers and admits a newcomer who has
+   * an any-member invite link.
+   */
   admission(): Promise<{
     receive(from: PeerId, shown: unknown): Promise<void>;
     answer(from: PeerId, path: string): Promise<Effect>;

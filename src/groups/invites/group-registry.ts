@@ -35,13 +35,15 @@ export class GroupRegistry {
   #app!: RunningAgent;
   #schema!: DirectoryHost['schema'];
   /**
-   * The names of new groups that are not on disk, which the getter `groups` hides. The `groups` agent lists a group in
-   * its state before the write has finished, and for a while after a failed write.
+   * The local names of new groups that have not been written to disk yet. The agent that stores this node's list of
+   * groups shows a new group before its write has finished, and for a while after a failed write. So this class filters
+   * these names out when it returns that list.
    */
   readonly #unsaved = new Set<string>();
   /**
-   * The unanswered requests that this node has sent to inviters, as subscriptions: the latest for each inviter and
-   * subscription path. Equal requests share one subscription.
+   * This node's requests to inviters that have no answer yet. A request is made by subscribing to a path of the
+   * inviter's `groups` agent, and requests with the same inviter and path share one subscription. The key is that
+   * inviter and path, and the value identifies the latest such request, which alone may cancel the subscription.
    */
   readonly #unanswered = new Map<string, object>();
   readonly #changes = new Subject<void>();
@@ -56,8 +58,9 @@ export class GroupRegistry {
   ): Promise<void> {
     this.#schema = schema;
     this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
-    // Restoring a backup writes its groups without calling {@link save}, which raises the database's format version for
-    // a v3 group. So that check is repeated here, at each start.
+    // A database that holds a group of protocol v3 needs the newest format version. {@link save} normally raises the
+    // version, but restoring a backup writes its groups without calling that method. So look for v3 groups at each
+    // start.
     if ([...this.groups.values()].some(this.#needsNewestSchema)) await schema.raiseSchema();
     const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
     if (Object.keys(earlier).length > 0) {
@@ -141,7 +144,8 @@ export class GroupRegistry {
       return () => {
         if (this.#unanswered.get(key) !== answers) return;
         this.#unanswered.delete(key);
-        // The command fails if the node is closed, which has ended the subscription, too.
+        // Cancelling the subscription at the peer fails if this node has closed. That error can be ignored, because
+        // closing the node has already ended the subscription.
         this.command({ type: 'cancel', peer, path }).catch(() => undefined);
       };
     });

@@ -1,6 +1,7 @@
 /**
- * The newcomer's client for an ordinary group invite: redeems the token at the inviter, and asks for the welcome
- * (docs/protocol/joining.md, "At the inviter").
+ * The newcomer's side of a group invite that only the inviter can honour, unlike an any-member link. It redeems the
+ * invite's token at the inviter, and then requests the group's credentials (docs/protocol/joining.md, "At the
+ * inviter").
  */
 import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -42,18 +43,22 @@ export interface JoinRoute {
   /** The id of the group, if the link names it. */
   readonly groupId?: string;
   /**
-   * The contact details of the member who admitted this device and of the link's maker, which a newcomer without a
-   * friend in the group needs in order to dial members. Read them after {@link welcome} has returned the admission.
+   * The ids and addresses of members that the newcomer can dial even if it has no friend in the group. `guestOf` is the
+   * member who admitted this device, if the invite did not make the two friends. `invitedBy` is the member who created
+   * the invite link, if a different member admitted this device. Read this property only after {@link welcome} has
+   * resolved.
    */
   readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
   /**
-   * Asks which group the link is for, without using it up. `undefined` if the inviter does not answer that, as in
-   * earlier releases, where only the welcome names the group.
+   * Finds out which group the invite link is for, without using up the link. Resolves with `undefined` if the inviter
+   * does not say, as when it runs an earlier release. The newcomer then learns which group it is only from the reply
+   * that admits it.
    */
   group(): Promise<InvitedTo | undefined>;
   /**
-   * Presents the invite link's token to the inviter, which an ordinary invite requires before the newcomer asks to be
-   * admitted. For an any-member link, this does nothing. A device that did not get in can use the link again.
+   * Presents the invite link's secret token to the inviter. If only the inviter can honour the link, this must happen
+   * before the newcomer asks to be admitted to the group. If any member can honour the link, this does nothing. If the
+   * admission then fails, the same device may try again with the same link.
    */
   redeem(): Promise<void>;
   /** Asks for this device's admission, and gets the group's credentials. */
@@ -121,8 +126,9 @@ export class InviteRedemptionClient implements JoinRoute {
   }
 
   /**
-   * Whether an earlier attempt redeemed the token. If only the answer was lost, this node has added the inviter as a
-   * pal, and the inviter adds this node as soon as they are connected.
+   * Whether the inviter and this node are mutual pals, which shows that it was this node that used up the invite, in an
+   * earlier attempt. If the inviter's answer to that attempt was lost, this node may not know yet that the inviter has
+   * added it. So if this node has added the inviter, it waits briefly for the inviter to confirm the friendship.
    */
   async #isFriend(): Promise<boolean> {
     const { pals, clock } = this.#port;
@@ -142,8 +148,8 @@ export class InviteRedemptionClient implements JoinRoute {
 }
 
 /**
- * Waits for the first answer of a peer's `groups` agent, for at most {@link ANSWER_MS}.
- * @param late makes the error for a timeout
+ * Waits for a peer's first answer to a request about an invite, for at most {@link ANSWER_MS}.
+ * @param late creates the error with which the promise rejects on a timeout
  */
 export function answerOf(
   asked$: Observable<DirectoryAnswer>,

@@ -7,15 +7,16 @@ import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Expulsion, MembershipLog } from '../membership/membership-log.ts';
 
 /**
- * A saved invite lists the removals that its maker knew of, by the first hex digits of each removed grant's id. This is
- * the number of digits (our choice). Their 32 bits are enough to tell apart the few thousand grants that a group can
- * have.
+ * The number of hex digits to which grant ids are shortened in a saved invite (our choice). An invite lists the grants
+ * that removals had already ended when it was made, so that it does not readmit a device that was removed later. Eight
+ * digits are 32 bits, enough to tell apart the few thousand grants that a group can have.
  */
 const ID_DIGITS = 8;
 
 /**
- * The shortened ids of all grants that another person's removal has ended so far. A new invite saves this list as
- * {@link SavedInvite.expelled}, so that later removals can be told from those that its maker knew of.
+ * Lists the grants of all devices that were removed from the group by someone other than their own user. Each is given
+ * as a prefix of the grant's id. A new invite saves this list in {@link SavedInvite.expelled}, so that the inviter can
+ * later tell whether it already knew of a removal when it created the invite.
  */
 export function expelledIn({ expulsions }: MembershipLog): readonly string[] | undefined {
   return expulsions?.map(shortIdOf);

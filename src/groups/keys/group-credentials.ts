@@ -56,7 +56,10 @@ export function isSpoken(group: Pick<GroupCredentials, 'rules'>, newest: number 
   return versionOf(group) <= newest;
 }
 
-/** Whether release 9ff840f must not see the group, which it would take for one of v2. */
+/**
+ * Whether the group uses group protocol v3 or later. Such a group must be hidden from release 9ff840f, which speaks at
+ * most v2 and mistakes every higher version for v2.
+ */
 export function isAboveV2(group: Pick<GroupCredentials, 'rules'>): boolean {
   return !isSpoken(group, PROTOCOL_V2);
 }

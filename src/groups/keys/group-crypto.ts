@@ -19,8 +19,9 @@ import type { KeeperStoreKeys } from '../keepers/client/remote-store-state.ts';
 import { storeKeysAt } from './keeper-store-keys.ts';
 
 /**
- * The associated data of an envelope: a stored message (`said`), an ephemeral one (`now`), or anti-entropy (`sync`). An
- * envelope for one use does not decrypt for another.
+ * The purpose of a ciphertext under the group key, which is called an envelope: a message for the group's log (`said`),
+ * an ephemeral message (`now`), or an anti-entropy message (`sync`). This label is the cipher's associated data, so an
+ * envelope that was made for one purpose does not decrypt for another.
  */
 export type EnvelopeUse = 'said' | 'now' | 'sync';
 
@@ -92,8 +93,9 @@ export function hashOfMessage(signed: Uint8Array): string {
 }
 
 /**
- * The first 32 hex digits of a message's hash, for anti-entropy summaries. The short form is safe: an author who crafts
- * two messages with one hash only keeps its own message from spreading.
+ * The first 32 hex digits of a message's hash, for anti-entropy summaries. Truncating the hash is safe here: if an
+ * author crafts two messages whose truncated hashes collide, the only effect is that anti-entropy mistakes one for the
+ * other, and fails to spread that author's own message.
  */
 export function shortHashOfMessage(signed: Uint8Array): string {
   return shortHash(headerOf(signed));
@@ -108,7 +110,9 @@ export function isLinkTo(link: string, signed: Uint8Array): boolean {
 }
 
 /**
- * Encodes and signs a body.
+ * Encodes the plain data `body` as CBOR, and signs the encoding with `sign`.
+ * @param our the signer's id
+ * @returns the signer's id, the signature and the encoded data, concatenated
  * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`
  */
 export function signed(our: PeerId, sign: (bytes: Uint8Array) => Uint8Array, body: unknown): Uint8Array {
@@ -158,13 +162,17 @@ interface Key {
 }
 
 /**
- * The keys of a group. The group key derives from the group secret and all current epoch secrets. Each removal brings
- * an epoch secret that the removed member does not get.
+ * The encryption keys of a group. The group key is derived from the group's first secret, which never changes, and from
+ * all current epoch secrets. Each removal of a member adds an epoch secret that the removed member does not get, so
+ * that member cannot derive the new key.
  */
 export class Keyring {
   readonly #groupSecret: Uint8Array;
   readonly #version: number;
-  /** The epoch secrets, by each hash by which a statement may name them. */
+  /**
+   * The epoch secrets, keyed by the hash with which statements refer to them. In group protocol v3 each secret has two
+   * keys in this map: its full hash, and the truncated hash that statements from before an upgrade to v3 use.
+   */
   readonly #secrets = new Map<string, Uint8Array>();
   readonly #keys = new Map<string, Key>();
   /** The key that encrypts anti-entropy messages. It never rotates, so that a newcomer can use it. */
@@ -208,7 +216,10 @@ export class Keyring {
     return true;
   }
 
-  /** Adds only the secrets that these hashes name. @returns whether any is new */
+  /**
+   * Adds those of the given epoch secrets whose hash is in `hashes`, and ignores the others.
+   * @returns whether any secret was added that this device did not have yet
+   */
   addNamed(secrets: readonly Uint8Array[], hashes: readonly string[]): boolean {
     const isNamed = (secret: Uint8Array): boolean => this.namesOf(secret).some((name) => hashes.includes(name));
     return secrets.filter((secret) => isNamed(secret) && this.add(secret)).length > 0;
@@ -244,7 +255,8 @@ export class Keyring {
   }
 
   /**
-   * The keys of the group's encrypted store at a member. They never rotate, since a member serves only other members.
+   * The keys of the encrypted store that a member hosts for the group, acting as a keeper for the other members. These
+   * keys do not rotate with the group key, since the hosting member refuses non-members anyway.
    */
   storeAtMember(member: PeerId): KeeperStoreKeys {
     return storeKeysAt(member, this.#syncKey.secret);

@@ -1,7 +1,7 @@
 /**
- * Derives the keys of a group's encrypted store at a keeper, and encrypts its items: nonce 12 · ChaCha20-Poly1305
- * (docs/protocol/keepers.md, "Keys"). Each store and each chain has a key of its own, so two keepers cannot tell that
- * their stores belong to one group.
+ * Derives the keys of a group's encrypted store at a keeper, and encrypts its items. An encrypted item is a 12-byte
+ * nonce followed by the ChaCha20-Poly1305 ciphertext (docs/protocol/keepers.md, "Keys"). Each store and each chain has
+ * a key of its own, so two keepers cannot tell that their stores belong to one group.
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
@@ -15,9 +15,9 @@ const encoder = new TextEncoder();
 const USE: Uint8Array = encoder.encode('keeper');
 
 /**
- * Derives the id and the chain keys of a store.
- * @param secret for a store at a keeper, the current group key, which no removed member has. For a store at a member,
- *   the key that encrypts the group's anti-entropy messages, which never rotates
+ * Derives the id of a group's store at a keeper, and the encryption key for each chain of items in that store.
+ * @param secret normally the current group key, which no removed member has. If the keeper is itself a member (a
+ *   member-hosted store), it is the key that encrypts the group's anti-entropy messages, which never rotates
  */
 export function storeKeysAt(keeper: PeerId, secret: Uint8Array): KeeperStoreKeys {
   return storeWith(keyFor('shelf', secret, keeper));

@@ -1,10 +1,11 @@
 /**
- * Decides who may have the group key and its plaintext, and when the key must rotate (group protocol v2 and v3;
- * docs/protocol/keys.md).
+ * Decides who may have the group key and read the data that it encrypts, and when the key must rotate (group protocol
+ * v2 and v3; docs/protocol/keys.md).
  *
- * A new epoch secret can arrive ahead of the removal that caused it, in a sealed box from a keeper. So each `secret`
- * statement lists the grants that its author knew to have ended, in `out`. Nothing here changes who counts as a member,
- * so nodes that ignore `out` agree with this one about the members.
+ * Removing a device causes a key rotation. The new epoch secret can reach a member before the removal does, in a sealed
+ * box from a keeper, and that member must not pass it on to the removed device. So the `secret` statement that
+ * announces a rotation has a field `out`, which lists the grants that its author knew to have ended. Nothing in this
+ * file changes who counts as a member, so nodes that ignore `out` agree with this one about the members.
  */
 import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -14,8 +15,9 @@ import { CREATION } from '../membership/statement-types.ts';
 import type { NewSecret, Removal, SignedStatement } from '../membership/statement-types.ts';
 
 /**
- * The length of a grant's "tag": the prefix of its id by which a `secret` statement lists the grant as ended. Forging a
- * grant with the tag of another takes about 2^64 signatures.
+ * The length in bytes of a grant's "tag", which is a prefix of the grant's id. The statement that announces a key
+ * rotation uses tags to list the grants that its author knows to have been ended by a removal. To forge a grant with
+ * the same tag as another, an attacker would have to compute about 2^64 signatures.
  */
 const TAG_BYTES = 8;
 
@@ -28,7 +30,11 @@ export interface Secrets {
 
 /** The rules for access to the group key that differ between the versions of the group protocol. */
 export interface KeyRules {
-  /** The stored removals of a grant by people with authority over it, whether they count or not. */
+  /**
+   * The removals of a grant in the membership log, whether they count or not, whose authors are entitled to remove it.
+   * In group protocol v2, those are the grant's holder, that person's inviter, and so on up to the group's creator. In
+   * v3, it depends on the author's role.
+   */
   removalsOf(grant: string): readonly SignedStatement<Removal>[];
   /**
    * Whether the membership log has a removal of this grant that does not count because its author lacks the required
@@ -42,14 +48,16 @@ export interface KeyRules {
    */
   hasForeignSecret?(): boolean;
   /**
-   * Whether to withhold the group key from this grant although no known removal ends it. That happens if a current
-   * `secret` statement refers to a garbage collection (a `forget` statement) that has not arrived here, and that may
-   * have dropped the grant.
+   * Whether to withhold the group key from this grant's device, although no known removal ends the grant. Each key
+   * rotation (a `secret` statement) lists the garbage collections of the membership log (`forget` statements) that its
+   * author knew of. The result is true if a rotation behind the current key lists a `forget` that has not arrived here,
+   * and that may have discarded the `add` statement that made this grant.
    */
   isWithheld?(grant: EvaluatedGrant): boolean;
   /**
-   * The ids of `add` statements that do not count although their signer is still a member. The devices that they name
-   * may have received the group's credentials and secrets from that signer.
+   * The ids of `add` statements that the membership rules reject although their signer is still a member. The devices
+   * that these statements tried to admit are not members, but the signer may already have given them the group's
+   * secrets.
    */
   readonly refused?: readonly string[];
 }
@@ -67,21 +75,22 @@ export class KeyAccess {
    */
   readonly suspended: readonly PeerId[];
   /**
-   * Grants that a current `secret` statement lists as ended, although their removal has not arrived. That removal may
-   * also invalidate every admission signed under them.
+   * Grants that this device still sees as in force, because their removal has not arrived, but that the statement
+   * announcing a current epoch secret lists as ended. When the removal arrives, it may also invalidate the admission of
+   * every device that was admitted by the holder of such a grant.
    */
   readonly #announced: ReadonlySet<EvaluatedGrant>;
   /**
-   * A key rotation (a `secret` statement) lists the grants that its author knew to have ended. These are the grants
-   * that a current one lists, but whose removal may never count, since the remover lacks the role for it. The next
-   * group key includes their devices again.
+   * The grants that were excluded from the current group key without authority. The key rotation (a `secret` statement)
+   * that made the key lists them as ended, but each of their removals known here was signed by someone who lacks the
+   * required role, as after a concurrent demotion. The next rotation gives their devices the group key again.
    */
   readonly #overruled: readonly EvaluatedGrant[];
   readonly #grants: readonly EvaluatedGrant[];
   /**
-   * The shortened ids (their last bytes) of `add` statements that do not count, such as those signed by a link key that
-   * was used twice. The devices that they name may have received the group key, so the next group key must exclude
-   * those devices.
+   * Identifies the `add` statements that the membership rules reject, each by the last bytes of its id. An example is
+   * two admissions through one single-use invite link. The devices that these statements tried to admit may already
+   * have received the group key, so the next group key must exclude them.
    */
   readonly #voided: readonly string[];
   readonly #readers: ReadonlySet<PeerId>;
@@ -91,19 +100,24 @@ export class KeyAccess {
    */
   readonly isStale: boolean;
 
-  /** @param witnessed ids of grants that were ended in this or an earlier evaluation on this device */
+  /**
+   * @param witnessed the ids of the grants that this device sees as ended by a removal, now or at any earlier time when
+   *   it computed the group's members. A grant stays in this set even if a later statement has invalidated its removal
+   */
   constructor(rules: KeyRules, state: MembershipState, secrets: Secrets, witnessed: ReadonlySet<string>) {
     const { grants } = state;
     const open = grants.filter(({ ends }) => ends.length === 0);
-    // A `secret` statement is in use if it names the hash of a current epoch secret, even if the statement itself was
-    // replaced. Otherwise a removed device could announce the same secret again, in a statement that does not list that
-    // device as excluded.
+    // A `secret` statement records a key rotation: it has the hash of the new epoch secret, and lists the removed
+    // devices that must not get that secret. Such a statement is in use while its epoch secret is current, even if a
+    // later `secret` statement has superseded it. Otherwise a removed device could sign a later one with the same hash,
+    // and leave itself off the list.
     const isInUse = ({ statement }: SignedStatement<NewSecret>): boolean =>
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
-    // Find the grants whose removal once counted and no longer does, as when its author was removed concurrently. A
-    // stored removal that does not count is no evidence, since a removed member can sign any number of those. So this
-    // device must once have seen the grant as ended, or a key rotation (a `secret` statement) must list it as ended.
+    // Find the grants that a removal once ended, but that are valid again, as when the remover turns out to have been
+    // removed concurrently. It is not enough that the membership log has a removal of the grant that does not count,
+    // because an ex-member can sign such removals against anybody. So one of two things is required: this device itself
+    // once computed the grant as ended, or a `secret` statement (a key rotation) lists it among the ended grants.
     const doubtful = open.filter((grant) => named.has(tagOf(grant)) || witnessed.has(grant.add));
     const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
@@ -138,11 +152,11 @@ export class KeyAccess {
   }
 
   /**
-   * The `out` field of a new `secret` statement, which lists the grants that the new group key excludes. Grants that a
-   * current `secret` statement excludes are carried over, except for the author's own grant and its ancestors. So a
-   * false exclusion does not last: the excluded device gets no key, and clears the exclusion by rotating the key
-   * itself.
-   * @param by the grant of the secret's author
+   * Computes the `out` field of a new `secret` statement (a key rotation), which lists the grants whose devices must
+   * not get the new group key. It includes grants that a current `secret` statement lists although their removal has
+   * not arrived here, except the author's own grant and those of the author's direct and indirect inviters. So a device
+   * that was listed falsely, and therefore got no key, can regain access by rotating the key itself.
+   * @param by the grant of the new statement's author
    */
   outFor(by: EvaluatedGrant | undefined): Uint8Array | undefined {
     const cleared = new Set([...lineOf(by), ...this.#overruled]);
@@ -162,9 +176,10 @@ export class KeyAccess {
   }
 
   /**
-   * Whether a grant is valid only because a removal has lost its effect, as when its author was removed concurrently.
-   * That removal had ended either the grant itself or, in the tree of inviters, an ancestor. In the second case, the
-   * removal did not list as still valid (`keeps`) the `add` through which the grant descends from that ancestor.
+   * Whether a grant is still valid although a removal should have ended it. That happens when a removal loses its
+   * effect, for example because its author was removed concurrently. The removal may have targeted this grant directly.
+   * Or it targeted a device further up the chain of invitations that led to this grant, and did not list that device's
+   * invitation (an `add` statement) among the statements that stay valid.
    */
   #isUndone(grant: EvaluatedGrant): boolean {
     return (

@@ -1,14 +1,14 @@
 /**
  * Key distribution through the mailboxes of keepers (docs/protocol/sealed-boxes.md). The id of a group's store at a
  * keeper derives from the group key. So a device that lacks an epoch secret cannot find the store that the other
- * members use, and only a sealed box can bring it that secret through a keeper. Three rules bring all devices to one
- * store again, after any absence:
+ * members use, and only a sealed box can bring it that secret through a keeper. Three rules give all devices the same
+ * secrets, and so the same store, however long they were offline:
  *
- *   - The author of a secret sends it to every device.
- *   - A device that may have missed a box asks every device for the secrets.
- *   - The receiver of a box that lacks a current secret answers with all of them.
+ *   - The device that creates an epoch secret sends it to every device.
+ *   - A device that may have missed a sealed box asks every device for the secrets.
+ *   - If a received box does not contain all current secrets, its receiver sends all of them back to the box's sender.
  *
- * A box holds a list of secrets and signed statements. Its last statement names the sender.
+ * A box holds a list of secrets and signed statements. The author of its last statement is the sender of the box.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -26,7 +26,10 @@ import type { Keyring } from './group-crypto.ts';
  */
 interface OutboxEntry {
   readonly atMs: number;
-  /** The plaintext of each box. It is encrypted when it is posted, for the devices that are in the group then. */
+  /**
+   * The plaintext of each sealed box. A box is encrypted only when it is uploaded to a keeper's mailbox, for the
+   * devices that are members of the group at that time.
+   */
   readonly parts?: readonly Uint8Array[];
   /**
    * The only receiver of these sealed boxes, if they answer that device's request for epoch secrets. Absent if all
@@ -40,8 +43,9 @@ interface OutboxEntry {
   readonly letters?: readonly (readonly [to: PeerId, sealed: Uint8Array])[];
   readonly at: readonly PeerId[];
   /**
-   * The id of the group's previous store at each keeper. A keeper accepts a sealed box from a device that is not its
-   * friend if the device names an existing store, and after a key rotation the new store may not exist yet.
+   * For each keeper, the id of the store that the group used there before the key rotation. A device that is not the
+   * keeper's friend may post a sealed box only if it presents the id of an existing store, and the store for the new
+   * group key may not exist yet.
    */
   readonly shelves?: readonly (readonly [keeper: PeerId, shelf: string])[];
 }
@@ -59,7 +63,7 @@ export interface KeyDistributionPort {
 
 /** The keepers that are reachable now, and the status of the group's store at them. */
 export interface ReachableKeepers {
-  /** The keepers that have the group's current store. */
+  /** The reachable keepers that already store some of the group's data under the current group key. */
   readonly keeping: readonly PeerId[];
   /** All reachable keepers, including those that store nothing under the current group key yet. */
   readonly answering: readonly PeerId[];
@@ -77,9 +81,10 @@ export interface ReachableKeepers {
 const OUTBOX_KEY = 'keeper-mail';
 const LAST_ANSWER_KEY = 'keeper-heard';
 /**
- * How many sets of sealed boxes addressed to all devices, such as one for each key rotation, this device retains for
- * posting to keepers (our choice). A group rarely needs that many in a month, which is how long a keeper retains an
- * unused store.
+ * To distribute a new epoch secret, for example, a device queues one item for the whole group, and posts it as sealed
+ * boxes to the other devices' mailboxes at keepers. This is the most such items in the queue, beyond which the oldest
+ * is dropped (our choice). A keeper deletes an unused store after a month, and a group rarely produces this many items
+ * in that time.
  */
 const MAX_BROADCASTS = 8;
 /**
@@ -117,8 +122,9 @@ export class MailboxKeyDistribution {
   #outbox: readonly OutboxEntry[];
   #lastAnswerMs: number;
   /**
-   * The group's last store at each keeper, and whether the keeper has shown since this group opened that the store
-   * exists.
+   * For each keeper, the id of the store that the group was last known to use there; the id changes with the group key.
+   * `isSeen` is true if the keeper has confirmed that this store exists, at some time since this device opened the
+   * group.
    */
   readonly #stores = new Map<PeerId, { readonly id: string; readonly isSeen: boolean }>();
   /**
@@ -128,8 +134,9 @@ export class MailboxKeyDistribution {
    */
   #askMs: number | undefined;
   /**
-   * The devices that were sent the current set of epoch secrets because a sealed box of theirs lacked one. Each gets
-   * the set only once. Otherwise two devices with different secrets would reply to each other's boxes for ever.
+   * The devices to which this device has sent its current epoch secrets, in reply to a sealed box whose list of secrets
+   * was incomplete. `secrets` has the hashes of the secrets that were sent. Each device gets only one such reply until
+   * the secrets change. Otherwise two devices with different secrets would reply to each other for ever.
    */
   #answered = { secrets: '', devices: new Set<PeerId>() };
   readonly #backoffs = new Map<PeerId, { readonly refusals: number; readonly sinceMs: number }>();
@@ -147,9 +154,11 @@ export class MailboxKeyDistribution {
   }
 
   /**
-   * Records the id of the store that the current group key selects at a keeper. A keeper accepts a sealed box from a
-   * non-friend only with the id of an existing store.
-   * @param isSeen whether the keeper has shown that the store exists
+   * Records the id of the group's store at a keeper, which is derived from the current epoch secret. The id is sent
+   * with each sealed box, because a keeper accepts a box from a peer that is not its friend only if the peer names a
+   * store that exists there.
+   * @param isSeen whether the keeper has confirmed that it has this store. If not, an id that was recorded earlier
+   *   stays
    */
   noteStore(keeper: PeerId, isSeen: boolean): void {
     if (isSeen || !this.#stores.has(keeper))
@@ -169,15 +178,17 @@ export class MailboxKeyDistribution {
   }
 
   /**
-   * Queues sealed boxes with this device's goodbye. The group's store at a keeper can expire, and a sealed box does
-   * not.
+   * Queues sealed boxes that carry this device's goodbye, its removal of itself, to the members' mailboxes at the
+   * keepers. Mailboxes are used because a keeper does not let their items expire, whereas it may delete the group's
+   * stored data before an absent member returns.
    */
   writeGoodbye(): void {
     const { our, members } = this.#port;
     const ours = members.removalProofs.filter((proof) => authorOf(proof.at(-1)!) === our);
-    // In group protocol v3, the sealed boxes with this device's goodbye also carry `keyProof`: the statements that a
-    // receiver needs to accept the current epoch secrets. Those include the succession by which a leaving owner names
-    // the next one. The goodbye comes last, since a box's last statement identifies its sender.
+    // In group protocol v3, the sealed boxes that announce this device's departure also carry the statements that a
+    // recipient needs in order to verify the current epoch secrets (`members.keyProof`). If the owner is leaving, these
+    // include the statement that names the next owner. This device's removal of itself comes last in the list, because
+    // the recipient takes the author of a box's last statement to be its sender.
     this.#write([...new Set([...(members.roles === undefined ? [] : members.keyProof), ...newestOf(ours)])], []);
   }
 
@@ -187,8 +198,9 @@ export class MailboxKeyDistribution {
   }
 
   /**
-   * Queues the epoch secrets for the sender of a sealed box, if the box is a request for them, or if the secrets in it
-   * lack one of the current ones. Call it once the box's content is merged.
+   * Replies to a sealed box from another member by queueing a box with this device's epoch secrets for that member. It
+   * does so if the received box has no secrets, which makes it a request for them, or if it lacks one of the current
+   * secrets. Call it after the statements and secrets in the received box have been applied to this device's state.
    */
   answer(content: readonly Uint8Array[]): void {
     const { ring, members } = this.#port;
@@ -248,8 +260,9 @@ export class MailboxKeyDistribution {
     if (parts === undefined) return this.#port.tooLarge();
     const nowMs = this.#port.now();
     const isRecent = ({ atMs }: OutboxEntry): boolean => atMs + MAILBOX_TTL_MS > nowMs;
-    // Record the group's previous store at each keeper. A keeper accepts a box from a non-friend only with the id of an
-    // existing store, and the new store does not exist until a member writes under the new group key.
+    // Record the id of the group's existing store at each keeper, to send along with the sealed boxes. A keeper accepts
+    // a sealed box from a non-friend only if it names an existing store. Each group key has its own store, so after a
+    // key rotation only the previous key's store exists, until a member uploads data under the new key.
     const stores = new Map(this.#outbox.filter(isRecent).flatMap((entry) => entry.shelves ?? []));
     for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !stores.has(keeper)) stores.set(keeper, id);
     const isReplaced = (entry: OutboxEntry): boolean =>
@@ -276,8 +289,9 @@ export class MailboxKeyDistribution {
     const outbox = this.#outbox.map((one) => {
       const before = known?.isSeen === true ? known.id : new Map(one.shelves).get(keeper);
       const store = hasStore ? ring.storeAtKeeper(keeper)?.id : before;
-      // Skip boxes that this keeper has already. Also skip a friend at whom the group has no known store: nobody has
-      // asked that friend to be a keeper for the group.
+      // Skip sealed boxes that were already posted to this keeper. Also post nothing if this device knows of no store
+      // that the group has at this keeper: the peer is then only a friend whom nobody has asked to be a keeper for the
+      // group.
       if (one.at.includes(keeper) || store === undefined) return one;
       for (const [to, bytes] of one.letters ?? [])
         if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf: store });

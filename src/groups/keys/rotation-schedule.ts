@@ -1,9 +1,11 @@
 /**
- * Schedules periodic key rotation: a month after the last one, or sooner if an epoch secret is lost
- * (docs/protocol/keys.md, "Rotation"). So a leaked secret is of use for about a month at most.
+ * Schedules periodic key rotation: a month after the last one, or sooner if this device has waited in vain for one of
+ * the current epoch secrets (docs/protocol/keys.md, "Rotation"). So a leaked secret is of use for about a month at
+ * most.
  *
- * The month is measured by this device's clock. Other members go by the `secret` statement alone, so a wrong clock
- * causes at most one rotation too many. Sans-I/O.
+ * The month is measured by this device's clock. Other members accept a rotation on the strength of the `secret`
+ * statement that announces it, without checking the time. So a wrong clock causes at most one rotation too many.
+ * Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { mix32 } from '../../base/random.ts';

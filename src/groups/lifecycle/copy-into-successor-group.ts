@@ -1,4 +1,7 @@
-/** Copies a group into the one that replaces it. `send-pending-copies.ts` then signs the copied messages there. */
+/**
+ * Copies a group's data into the group that replaces it in a protocol upgrade or a merge. In a merge, the messages are
+ * saved in the new group unsigned, and `send-pending-copies.ts` later signs them as entries of that group's log.
+ */
 import { firstValueFrom } from 'rxjs';
 import { PENDING_COPY_PREFIX, pendingCopiesIn } from './pending-copies.ts';
 import { ChangeIndex, isFinal } from '../messages/change-index.ts';
@@ -11,11 +14,16 @@ import { protocolOf } from '../protocol-versions.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
 /**
- * The storage key under which a group records which group it has copied. It is saved in the same commit as the copy.
+ * In an upgrade or a merge, a group's data are copied into the group that replaces it. Under this storage key, the new
+ * group saves the topic name of the old one, in the same commit as the copied data, so that they are never copied
+ * twice.
  */
 const COPIED = 'copied';
 
-/** Copies everything from one running group to another. It does so exactly once, even if the node crashes meanwhile. */
+/**
+ * Copies a group's messages and other saved values into the group that replaces it after an upgrade or a merge. The
+ * copy is made exactly once, even if the node crashes meanwhile.
+ */
 export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void> {
   const note = { [COPIED]: from.name };
   const isCopied = to.saved(COPIED)[COPIED] === from.name;
@@ -28,7 +36,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   }
   if (isCopied || to.succeeds(from)) return;
   const news = (await firstValueFrom(from.updates$)) as Extract<GroupUpdate, { type: 'all' }>;
-  // Decode the messages anew, since the app may have changed the objects in its history.
+  // Decode the messages again from their signed bytes. The decoded objects in memory were handed to the app, which may
+  // have mutated them.
   const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);
   const entries = stored.sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
   const changes = new ChangeIndex();
@@ -44,11 +53,11 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
     },
   );
-  // The source group may itself have replaced a group, whose copied messages have yet to be signed. Carry those over,
-  // too.
+  // The group that is being copied may itself have replaced an earlier group, and still hold messages from that group
+  // that wait to be signed again. Copy those into the new group, too.
   const waiting = pendingCopiesIn(from);
-  // App entries are copied without naming the entry that they copy. Each has an id of its own in the field `changes`,
-  // by which receivers skip a duplicate.
+  // A copied chat message carries the hash of its original, so that receivers can skip a duplicate copy. A copied app
+  // entry needs no such hash: it already has a unique id, stored in its field `changes`, which serves the same purpose.
   const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
   const all = [...waiting.map(({ key: _key, ...rest }) => rest), ...texts, ...calls];
   const values = {

@@ -19,8 +19,8 @@ const QUIET_MS = 250;
  */
 export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   return shell.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people')).subscribe({
-    // If signing the further goodbye fails, the error can be ignored: the device then does not consider its goodbye
-    // delivered, and goes on trying to leave.
+    // If this device is listed as a member again after it has left, it signs another removal of itself. A failure to
+    // sign can be ignored: the device then does not consider its goodbye delivered, and goes on trying to leave.
     next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
     // An error of the group's update stream is ignored here, since `goodbyeDelivered$` reports it to the caller.
     error: () => undefined,

@@ -1,4 +1,7 @@
-/** The code-splitting entry for groups that end: one that was left offline, or that another one replaces. */
+/**
+ * The code-splitting entry for the code that winds a group down. It is needed when this device has left a group while
+ * no member was reachable to be told, and when a group is replaced by a merge or a protocol upgrade.
+ */
 export { PendingLeaves } from './pending-leaves.ts';
 // Re-exporting from `group-chunk.ts` makes bundlers keep the code that this entry shares with it in one chunk.
 export { runGroup } from '../group-chunk.ts';

@@ -53,8 +53,8 @@ export class OpenGroupRegistry {
     if (entry?.closing === undefined) return entry?.opened ?? this.set(name, open());
     const { handle, closing } = entry;
     const over = closing.catch(() => undefined);
-    // Wait until the group has closed, and then open it anew. If it was being left and that failed, it is still open,
-    // and the caller gets the same handle.
+    // The group is closing: wait until that is over, and then open it anew. If it was closing because the app called
+    // `leave`, and that call fails, the group stays open, and its existing handle is returned.
     return this.set(
       name,
       over.then(() => (handle?.isClosed === false ? handle : open())),
@@ -71,8 +71,9 @@ export class OpenGroupRegistry {
     opened.then(
       (found) => {
         entry.handle = found;
-        // If the group began to close before its handle was known here, the registry's entry is not marked as closing
-        // yet. Mark it now.
+        // If the group began to close while it was still opening, `closes` could not find the group's entry in this
+        // registry, because the entry had no handle yet. Call `closes` again now, so that it marks the entry as
+        // closing.
         const closing = this.#closing.get(found);
         if (closing !== undefined) this.closes(found, closing);
       },
@@ -88,8 +89,9 @@ export class OpenGroupRegistry {
     this.#closing.set(handle, closing);
     if (entry !== undefined) entry.closing = closing;
     const over = (): void => {
-      // The app may have called `close` while a `leave` was running, which then failed. The group is then still
-      // closing, and its entry in this registry is updated when the promise of that `close` settles.
+      // Do nothing if the group is still open and a newer attempt to close it has begun, as when the app called `close`
+      // during a `leave` that has now failed. This callback runs again when the newer attempt settles, and updates the
+      // registry then.
       if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
       if (!handle.isClosed) this.#closing.delete(handle);
       if (entry === undefined) return;

@@ -1,7 +1,8 @@
 /**
- * Pending copies: messages of a private group (in which the user wrote alone) that wait in the group which replaced it.
- * Shared data are copied in one commit. Messages are signed for one group, so they wait until `send-pending-copies.ts`
- * can sign them again.
+ * When a private group (one whose only member was the user) is merged into another group, its messages are saved in
+ * that group as pending copies. This file reads them. The app's shared data, such as Yjs documents, can be copied at
+ * once, but a message's signature is valid in only one group. So each message stays pending until
+ * `send-pending-copies.ts` has signed it again for the new group.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { GroupShell } from '../core/group-shell.ts';

@@ -69,8 +69,8 @@ export class PendingLeaves {
   #begin(id: string, group: SavedGroup): PendingLeave {
     const giveUp = new ReplaySubject<boolean>(1);
     const forget = (): void => void this.#running.delete(id);
-    // If delivering the goodbye fails, the record of the group that was left stays on disk. The next call of `resume`,
-    // as at the node's next start, tries again.
+    // Errors are ignored here. If telling the members that this device has left fails, the group stays saved on disk.
+    // So the next call of this class's `resume` method, for example when the node starts again, retries.
     const pending = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
     this.#running.set(id, pending);
     return pending;

@@ -15,7 +15,10 @@ export class PredecessorGroups {
   readonly #directory: GroupRegistry;
   readonly #runGroup: (group: Predecessor) => Promise<GroupShell>;
 
-  /** @param name the local name of the group that replaces the earlier ones */
+  /**
+   * @param name the local name of the current group. This object runs that group's predecessors: a private group that
+   *   is merged into it, or its previous topics from before an upgrade
+   */
   constructor(name: string, directory: GroupRegistry, runGroup: (group: Predecessor) => Promise<GroupShell>) {
     [this.#name, this.#directory, this.#runGroup] = [name, directory, runGroup];
   }
@@ -50,8 +53,9 @@ export class PredecessorGroups {
   }
 
   /**
-   * Deletes a replaced group once it is not needed. Awaiting this could deadlock: it writes through the `groups` agent,
-   * and can begin while that agent is busy admitting a newcomer.
+   * Deletes the group `old` once `app`, the group that replaces it, no longer needs it. Callers must not await this
+   * method, or they could deadlock: it sends a write to the agent that saves the node's list of groups, and that agent
+   * may be in the middle of admitting a newcomer when this method is called.
    */
   async #forget(old: GroupShell, app: GroupShell): Promise<void> {
     if (app.succeeds(old)) {
@@ -69,8 +73,8 @@ export class PredecessorGroups {
 }
 
 /**
- * Truncates the linked list of the groups that a group has replaced, newest first: drops the one with this topic and
- * all older ones.
+ * A group that replaced another, in a merge or an upgrade, links to it in the field `before`, which makes a linked list
+ * from newest to oldest. Returns a copy of that list without the group that has this topic, and without all older ones.
  */
 function without(topic: string, { before, ...group }: Predecessor): Predecessor | undefined {
   if (topicOf(group) === topic) return undefined;

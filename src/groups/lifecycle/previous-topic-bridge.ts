@@ -39,10 +39,12 @@ function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): voi
   const entries = entriesIn(news, old);
   if (hasStatements || entries.length > 0)
     run(successor, (core) => core.bring(hasStatements ? old.statements : [], entries));
-  // A secret may arrive after the statement that names it.
+  // Copy the epoch secrets from the previous topic to the upgraded group. Do so also when anti-entropy reports progress
+  // (a `sync` update), because a secret may arrive later than the statement that announces its key rotation.
   if (hasStatements || news.type === 'sync') run(successor, (core) => core.membership.importSecrets(old.secrets));
-  // A concurrent removal may have invalidated the `upgrade` statement that this device acted on. The device cannot go
-  // back, so it signs another.
+  // This device has moved to the group's new topic because of an `upgrade` statement. That statement may have stopped
+  // counting since, if its author was removed concurrently. This device cannot undo its move, so it signs a new
+  // `upgrade` statement in the previous topic.
   if (hasStatements && old.members.isUpgraded === false) run(old, (core) => core.membership.announceUpgrade());
 }
 

@@ -49,10 +49,11 @@ function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): vo
 }
 
 /**
- * Finds the devices that are neighbours in a previous topic, and still do not follow the group's upgrade. Such a device
- * sees nothing that is signed under the new protocol version. So if it removes somebody, all that this person has
- * signed since the upgrade stops counting. The check runs at each update of the group, and needs no timer: the risk
- * grows only when somebody writes.
+ * Calls `found` for each person with a device that has been a neighbour in one of the group's previous topics for a
+ * minute, without moving to the new protocol version. Such a device sees nothing that is signed under the new version.
+ * A removal preserves only the messages and statements that its author has seen, so if that device removes a member,
+ * everything that the member has signed since the upgrade stops counting. The check runs at each update of the group
+ * and needs no timer, because there is more to lose only after somebody writes.
  */
 function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) => void): void {
   const shell = handle.shell!;
@@ -63,7 +64,8 @@ function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) =
     sinceMs = new Map(behind.map((device) => [device, sinceMs.get(device) ?? nowMs]));
     for (const [device, ms] of sinceMs) if (nowMs - ms >= FOLLOW_MS) found(shell.members.members.get(device)!.person);
   };
-  // An error of these streams is ignored here, since the group's handle reports it to the app.
+  // Repeat the check for members that have not upgraded at each update of the group, in its current or its previous
+  // topic. Errors of the two update streams are ignored here, since the group's handle reports them to the app.
   merge(shell.updates$, shell.earlier!.updates$)
     .pipe(takeWhile(() => handle.shell === shell))
     .subscribe({ next: check, error: () => undefined });

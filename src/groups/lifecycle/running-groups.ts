@@ -28,8 +28,8 @@ import { noGroupError } from '../api/refusal-errors.ts';
 /** Loads the code of groups. Call it before changing anything, since in a browser the download can fail. */
 const load = /* @__PURE__ */ lazily(async () => {
   const code = await import('../group-chunk.ts');
-  // If the code needs no download, also load the rarely used group methods now, so that leaving and removing never wait
-  // for their code.
+  // Outside a browser, a lazy import needs no download. So also load the rarely used group methods now, such as those
+  // for leaving and for removing a member, so that they never have to wait for an import.
   if (isCodeLocal) await code.loadRareCalls();
   return code;
 });
@@ -58,8 +58,8 @@ export interface OwnDevices {
    */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
   /**
-   * Records in `node.me` that this device replaces a group in which the user wrote alone with another one. Resolves
-   * once the user's other devices can learn that.
+   * Records in the device map that this device is leaving the private group with this local name, to merge it into
+   * another group. Resolves once the record is written, so that it can replicate to the user's other devices.
    */
   merges(name: string): Promise<void>;
 }
@@ -72,8 +72,9 @@ export class RunningGroups {
   readonly #makeLink: MakeLink;
   readonly #open = new OpenGroupRegistry();
   /**
-   * Groups that the node opened itself, and not for the app. They prune messages only at the node's own byte limit,
-   * until the app sets a retention.
+   * Groups that the node opened for its own work, such as admitting a newcomer, and that the app has not opened yet.
+   * Until the app does, and so sets a retention, each prunes only the messages that exceed half of
+   * `limits.maxSavedBytes`.
    */
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
@@ -90,7 +91,10 @@ export class RunningGroups {
   /** The {@link upgrade}s in progress, by local name. */
   readonly #upgrades = new Map<string, Promise<unknown>>();
   #pendingLeaves: PendingLeaves | undefined;
-  /** Set by `node.me` once the user has other devices, or a backup. */
+  /**
+   * Gives groups access to the list of the user's devices. `node.me` sets it when it opens the device group, which
+   * exists once the user has other devices or a backup.
+   */
   own: OwnDevices | undefined;
   readonly #opened = new Subject<AnyHandle>();
   /** Emits each handle once it is attached to a running group. */
@@ -162,7 +166,9 @@ export class RunningGroups {
   }
 
   /**
-   * Serialises the saving of a new group by id, since an invite link and another device of the user may both bring it.
+   * Runs `save`, which stores a newly joined group, once no other such call for the same group id is running. Two can
+   * overlap when the user joins by an invite link while this device learns of the same group from another of the user's
+   * devices.
    */
   async enter<T>(id: string, save: () => Promise<T>): Promise<T> {
     while (this.#entering.has(id)) await this.#entering.get(id);
@@ -206,8 +212,9 @@ export class RunningGroups {
   }
 
   /**
-   * Opens an existing group for the node's own work, such as admitting a newcomer. It applies the widest retention, so
-   * that opening prunes no messages that the app may want.
+   * Opens an existing group because the node needs it, for example to admit a newcomer, although the app may not have
+   * asked for it. The group is opened with the highest possible limits on stored messages, so that opening it prunes
+   * none that the app may want.
    */
   async openForFriends(name: string): Promise<AnyHandle> {
     // If the group is closing, wait for that, and then check that it still exists: the user may have left it. Trying to
@@ -301,8 +308,9 @@ export class RunningGroups {
   }
 
   /**
-   * Ends all groups and their agents. Each announces that this device goes offline before this call returns, so the
-   * node may refuse commands from then on.
+   * Closes all open groups, as when the node shuts down. Each group starts telling its members that this device is
+   * going offline before this method returns its promise. So the node can stop accepting commands without awaiting that
+   * promise.
    */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -344,11 +352,12 @@ export class RunningGroups {
   }
 
   /**
-   * Starts the group that is saved under the handle's name, and attaches the handle to it. If the group replaces an
-   * earlier one, that one's content is copied over first.
+   * Starts the group that is saved under the handle's local name, and attaches the handle to it. If the group replaces
+   * an earlier group, the earlier group's content is copied over first.
    *
-   * This method must not await a write of the `groups` agent, which would deadlock: that agent saves nothing while it
-   * admits a newcomer, and the admission waits for this method.
+   * This method must not await a change to the node's saved list of groups, which would deadlock. The agent that saves
+   * that list (group-registry-agent.ts) also admits newcomers. It saves nothing during an admission, and an admission
+   * waits for this method.
    */
   async #follow(handle: AnyHandle, keep: Retention): Promise<AnyHandle> {
     const { runGroup } = await load();
@@ -356,8 +365,8 @@ export class RunningGroups {
     const group = this.#directory.groups.get(name)!;
     const { before } = group;
     const ending = (before ?? group.began) === undefined ? undefined : await loadEnding();
-    // Wait until any brief inspection of this group by the method `visit` is over, so that the group does not run
-    // twice.
+    // This node may have started the same group temporarily, to inspect it before deciding on a merge (the method
+    // `visit`). Wait until that instance has closed, so that two instances of the group never run at once.
     await this.#visits.get(topicOf(group));
     const app = await runGroup(this.#port, group, keep, this.#isOwn);
     if (group.isRestored === true) await this.#restored(handle, app);

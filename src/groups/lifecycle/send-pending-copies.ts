@@ -20,7 +20,8 @@ const MAX_AT_ONCE = 50;
 const MAX_BYTES_AT_ONCE: number = 256 * 1024;
 
 /**
- * Signs and sends all messages that were copied from a replaced group. Each is sent and deleted in one commit, so it is
+ * Signs and sends, in this group, the messages that were copied from the private group that it replaced in a merge.
+ * Each is saved as a pending copy until then. One commit appends it to the log and deletes the pending copy, so it is
  * sent exactly once.
  */
 export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise<void> {
@@ -53,8 +54,10 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
 }
 
 /**
- * Finds the messages of a replaced group that a device of the user has already sent again in this group.
- * @returns by the original's hash, the message that was sent, or its take-back if there is one
+ * When this group replaces another one in a merge, the user's messages from the old group are sent again in this one.
+ * Finds those that one of the user's devices has already sent here, so that they are not sent twice.
+ * @returns a map from the hash of each original message to its copy in this group, or to the copy's take-back if there
+ *   is one
  */
 function copiesIn(
   { snapshot: all, members: { members } }: GroupCore,

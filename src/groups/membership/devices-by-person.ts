@@ -8,8 +8,9 @@ import type { MembershipLog, MemberRole } from './membership-log.ts';
 export const RANKS: readonly MemberRole[] = ['owner', 'admin', 'member', 'reader'];
 
 /**
- * Every person who is or was in the group. A device whose removal has lost its effect, as when the remover was removed
- * concurrently, still shows as removed, since another member is about to sign that removal again.
+ * Every person who is or was in the group. A removed device can formally become a member again, as when the member who
+ * removed it was removed concurrently, which invalidates the first removal. This list still shows such a device as
+ * removed, since one of the remaining members will automatically sign a new removal of it.
  */
 export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
@@ -27,8 +28,8 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   return [...people].map(([id, { isIn, devices }]) => {
     const reassigned = devices.map((device) => log.members.get(device)!).filter(({ former }) => former);
     const inside = devices.filter(isActive);
-    // A device that joined as a separate person, and was later claimed by another person, keeps its role. So one
-    // person's devices can have different roles, and the highest is reported.
+    // In group protocol v3, one person's devices can have different roles: a device that joined as a separate person
+    // keeps its role when another person later adds it as their own device. Report the most privileged of these roles.
     const roles = inside.map((device) => log.roles?.roleOf(device));
     const role = RANKS.find((one) => roles.includes(one));
     return { id, name: log.nameOf(id), isIn, role, devices, inside, reassigned };
@@ -36,9 +37,9 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
 }
 
 /**
- * Maps each device that a person claims as their own, and that has signed neither an `agree` nor a profile, to that
- * person. A device that has signed a profile is left out. Otherwise a member could pass off the messages of another as
- * their own, by claiming that member's device.
+ * Maps each device with an unconfirmed claim to the person who claims it as their own. Only devices that have signed
+ * neither an `agree` nor a profile are included. A device with a profile is already a member in its own right, and
+ * including it would let a person pass off that member's messages as their own, just by claiming the device.
  */
 function claimedIn(log: MembershipLog): ReadonlyMap<PeerId, PeerId> {
   const { grants } = log;

@@ -11,8 +11,9 @@ import type { BaseRoster } from './roster-base-class.ts';
 import type { Statement } from './statement-types.ts';
 
 /**
- * A membership log remembers the ids of statements that it received and did not store because they do not count, so
- * that anti-entropy does not request them again. This is the most such ids: as many as the statements that may count.
+ * A membership log may discard a received statement that the membership rules reject. It remembers the statement's id,
+ * so that anti-entropy does not request the statement again. This is the most ids that it remembers. The value equals
+ * the most grants that a group can have in protocol v3.
  */
 const MAX_UNUSED = 4_096;
 

@@ -19,13 +19,17 @@ export interface OwnProfile {
 }
 
 /**
- * The record that a device retains of a group that it left. The device needs the record if a member who has not
- * received its goodbye readmits it.
+ * The data that a device keeps after it has left a group, in case it rejoins. It then continues its sequence numbers
+ * and Lamport timestamps from here. It also adds the statements by which it left to the membership log again, since the
+ * member who readmits it may never have received them.
  */
 export interface PastMembership {
-  /** The signed removals by which the device left. */
+  /** The signed statements by which this device removed itself from the group when it left. */
   readonly goodbyes: readonly Uint8Array[];
-  /** The sequence number of the device's last message. The field `order` has that message's Lamport timestamp. */
+  /**
+   * `number` is the sequence number, and `order` the Lamport timestamp, of the last message that this device wrote in
+   * the group before it left.
+   */
   readonly number: number;
   readonly order: number;
 }
@@ -94,13 +98,16 @@ export interface Roles {
    */
   voidRanges(): ReadonlyMap<PeerId, readonly (readonly [after: number, upTo: number])[]>;
   /**
-   * The statement that ends the restrictions of the person with these devices, for this device to sign.
-   * @param lastOf the number of the last message that this node has of a device
+   * Drafts the statement that lets a person in the read-only reader role write again, for this device to sign. The
+   * result is empty if the person is not a reader.
+   * @param devices the person's devices
+   * @param lastOf returns the sequence number of the last message that this node has from a given device
    */
   release(devices: readonly PeerId[], lastOf: (device: PeerId) => number): Iterable<object>;
   /**
-   * Accepts the proposal of a new owner with this statement id. The choice applies once {@link MembershipLog.introduce}
-   * has recorded it in this device's profile.
+   * Accepts a proposed change of the group's owner, given the id of the statement that proposes it. The acceptance
+   * takes effect once this device has signed a new profile statement that records it, which
+   * {@link MembershipLog.introduce} does.
    */
   follow(id: string): void;
 }
@@ -145,11 +152,14 @@ export interface MembershipLog {
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean;
   /**
-   * Whether another device of the same person has removed the device and stayed in the group, as after a loss. In group
-   * protocol v1, it is also true if that other device left at the same time.
+   * Whether the device was removed by another device of the same person that itself stayed in the group, as when a user
+   * removes a lost phone. In group protocol v1, it is also true if the removing device left the group at the same time.
    */
   isSingledOut(device: PeerId): boolean;
-  /** The removals of devices by other people, also of devices that are back. `undefined` in group protocol v1. */
+  /**
+   * The removals in which one person removed a device of another person. A removal stays in this list even if the
+   * device has since been admitted again. `undefined` in group protocol v1.
+   */
   readonly expulsions?: readonly Expulsion[];
   /** Whether the device is only the spare key of a backup. */
   isSpare(device: PeerId): boolean;
@@ -157,16 +167,18 @@ export interface MembershipLog {
   /** The device's public key for sealed boxes, if its profile has arrived. */
   sealedBoxKey(device: PeerId): Uint8Array | undefined;
   /**
-   * Whether the group's size limits and this device's quota allow this device to sign one more grant.
-   * @param isOwn for another device of the local user
+   * Whether this device may admit one more device: the group must have room for another grant, and this device must not
+   * have reached the limit on the admissions that one device may sign.
+   * @param isOwn true if the device to admit belongs to the local user
    */
   mayAdd(isOwn?: boolean): boolean;
   mayRemove(device: PeerId): boolean;
   /** How many more removals this device's quota allows it to sign, including the goodbye by which it would leave. */
   readonly removalsLeft: number;
   /**
-   * Whether a neighbour is no member as far as this device knows, and so gets only the statements that prove that it is
-   * out, or that this device is in ({@link proofFor}).
+   * Whether a neighbour is not a member of the group, as far as this device knows. Such a peer is not sent the whole
+   * membership log. It gets only the statements that prove its removal or, if there are none, those that prove this
+   * device's membership ({@link proofFor}).
    */
   isOutside(peer: PeerId): boolean;
   /**
@@ -174,7 +186,11 @@ export interface MembershipLog {
    * this device is one.
    */
   proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array>;
-  /** The signed statements that name the {@link secrets}, preceded by those that admitted their authors. */
+  /**
+   * The signed statements that prove which epoch secrets are current: those that introduced each secret by its hash,
+   * preceded by those that admitted their authors. In group protocol v3, the statements that prove who the owner and
+   * the admins are come first.
+   */
   readonly keyProof: readonly Uint8Array[];
   /**
    * For each removal that counts, newest first: the signed statements that admitted its author, and then the removal.

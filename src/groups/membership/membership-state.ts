@@ -12,7 +12,10 @@ export interface EvaluatedGrant {
    * grant's `add`, or 0 for the person's first grant.
    */
   readonly since: number;
-  /** The parent: the grant under which this one was signed. */
+  /**
+   * The grant of the device or key that signed this grant's `add` statement. It is this grant's parent in the tree of
+   * who admitted whom.
+   */
   readonly under: EvaluatedGrant | undefined;
   /** The first grant of the same person. `undefined` if this is the first. */
   readonly home: EvaluatedGrant | undefined;

@@ -35,9 +35,10 @@ export interface GroupMembersPort {
   /** The sequence number of the last message by `device` that this node has. */
   lastMessageOf(device: PeerId): number;
   /**
-   * Called after the members have changed.
-   * @param inside the neighbours who were members before
-   * @returns the messages that stopped counting
+   * Called after newly merged statements have changed the group's membership log.
+   * @param inside the neighbours who were members before the change
+   * @returns the messages that were dropped from the message log because the membership rules no longer accept them, as
+   *   after their author's removal
    */
   changed(inside: readonly PeerId[]): readonly Entry[];
   /** Called after this device has signed a statement that no user asked for, such as its profile. */
@@ -62,7 +63,10 @@ export class MembershipWriter {
    */
   keyChanges = 0;
 
-  /** The saved statements must be in `port.members` already. */
+  /**
+   * The caller must first load the membership statements that are saved on disk into `port.members`, the group's
+   * membership log.
+   */
   constructor(port: GroupMembersPort) {
     this.#port = port;
     this.#members = port.members;
@@ -71,7 +75,10 @@ export class MembershipWriter {
     this.isIn = this.#isActive(port.our);
   }
 
-  /** Whether a neighbour takes this device for a member, and this device has caught up with it. */
+  /**
+   * Whether at least one neighbour recognises this device as a member of the group, and this device has received all
+   * the data that it requested from its neighbours in anti-entropy.
+   */
   get isInStep(): boolean {
     return this.#port.sync.isCaughtUp && this.#port.sync.hasSummary('secrets');
   }
@@ -97,7 +104,9 @@ export class MembershipWriter {
   }
 
   /**
-   * Signs a grant for another device of the user, without asking the user. A concurrent removal of the device prevails.
+   * Signs a grant that admits another of the user's devices to the group. The node does so automatically, without
+   * asking the user. So if it later turns out that a member had removed that device without this node knowing, the
+   * removal overrides the grant.
    */
   claim(device: PeerId, name: string): void {
     this.#grant(device, true, name, true);
@@ -110,8 +119,8 @@ export class MembershipWriter {
   }
 
   /**
-   * The reason why this device cannot remove these devices, if there is one. The last removal of its quota is reserved
-   * for leaving.
+   * The reason why this device cannot remove the given devices from the group; `undefined` if it can. A device may sign
+   * only a limited number of removals, and must save the last one for removing itself when it leaves.
    */
   refusalToRemove(devices: readonly PeerId[]): string | undefined {
     if (!this.isIn) return 'not-a-member';
@@ -119,15 +128,19 @@ export class MembershipWriter {
     return devices.every((one) => this.#members.mayRemove(one)) ? undefined : 'not-yours';
   }
 
-  /** Makes the core's current event fail with a refusal, unless this device can remove these devices. */
+  /**
+   * Checks that this device is allowed to remove all the given devices from the group. If it is not, the group command
+   * that is being executed fails with the reason.
+   */
   expectRemovable(devices: readonly PeerId[]): void {
     const refusal = this.refusalToRemove(devices);
     if (refusal !== undefined) this.#refuse(refusal);
   }
 
   /**
-   * Removes devices, perhaps this one. If this device stays, the group key rotates.
-   * @param unseen ids of grants that the devices signed for backups. No member has seen them, and they stay valid
+   * Removes devices from the group, possibly including this device. If this device stays, the group key rotates.
+   * @param unseen ids of the grants that the removed devices signed for the spare keys of backups. These grants exist
+   *   only in backup files, so no member has seen them. The removal leaves them valid
    */
   remove(devices: readonly PeerId[], unseen: readonly string[]): void {
     const { our, keepers, now, lastMessageOf } = this.#port;
@@ -152,8 +165,9 @@ export class MembershipWriter {
 
   /**
    * Rotates the group key if a former member may have it. Call it before this device encrypts anything new. A device
-   * that leaves cannot make the next key, so the first member that writes or runs {@link tick} does. If all members
-   * rotated at once, a large group would get hundreds of secrets.
+   * that leaves the group must not know the next key, so it cannot rotate the key itself. A remaining member does so,
+   * when it next writes or when its periodic timer fires (`GroupCore.tick`). Members do not all rotate as soon as they
+   * learn of the departure, since each rotation adds an epoch secret, and a large group would get hundreds.
    */
   rotateIfStale(): void {
     const { our, ring } = this.#port;
@@ -206,7 +220,10 @@ export class MembershipWriter {
     return true;
   }
 
-  /** Imports epoch secrets from the topic that the group had before its upgrade, if a statement names them. */
+  /**
+   * Takes the epoch secrets that the group used before its upgrade to a newer protocol version, and adds them to this
+   * device's secrets. A secret is accepted only if a statement in the membership log contains its hash.
+   */
   importSecrets(secrets: readonly Uint8Array[]): void {
     const { ring, sync } = this.#port;
     if (!ring.addNamed(secrets, this.#members.secrets)) return;
@@ -236,7 +253,8 @@ export class MembershipWriter {
   }
 
   /**
-   * Warns the app of messages and grants that stopped counting: a removal keeps only those that its author had seen.
+   * Warns the app of messages and grants that have stopped counting. This happens when a device is removed: of the
+   * messages and grants that it signed, only those stay valid that the removing member had already seen.
    */
   #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[]): void {
     const counts = new Map<PeerId, number>();
@@ -268,18 +286,21 @@ export class MembershipWriter {
         reason:
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
-    // A removal has lost its effect, as when its author was removed concurrently. This call signs that removal again,
-    // if this device has the authority.
+    // The removal of a member has become invalid, as when the member who signed it was removed concurrently. The call
+    // below signs any membership statements that this device still owes. These include a new removal of that member, if
+    // this device has the authority to remove them.
     this.introduce();
-    // This device may be the only one that saw the removal count before it lost its effect, as through the concurrent
-    // removal of its author. So it rotates the group key: the rotation's `secret` statement lists the removed grant,
-    // which records the removal on disk and tells the other members.
+    // A removal that this device had accepted no longer counts, for example because its author was removed
+    // concurrently. Other members may never have accepted it, and so may not know to withhold keys from the removed
+    // device. So rotate the group key: the statement that announces the new secret also lists the removed device's
+    // grant, which records the removal on disk and tells the other members.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 
   /**
-   * Signs statements, merges each before it takes the next, and announces them to neighbours.
-   * @returns whether any was new
+   * Signs the statements, adds them to the membership log, and announces them to neighbours. Each one is added before
+   * the next is read from the iterable, so a generator sees the effect of the statements that it has already yielded.
+   * @returns whether any statement was new to the membership log
    */
   publish(statements: Iterable<object>): boolean {
     let isNews = false;
@@ -322,14 +343,15 @@ export class MembershipWriter {
   }
 
   /**
-   * Signs the statements that this device makes without being asked, if any are missing: its `agree` and its profile, a
-   * removal of each device that has left, which makes its goodbye final, and a new removal for each that has lost its
-   * effect, as when its author was removed concurrently.
+   * Signs any missing statements that this device makes automatically. These include its profile, and the `agree` that
+   * confirms which person it belongs to. It also signs a removal of a device that has left, which could otherwise still
+   * cancel its own goodbye. And it replaces a removal that no longer counts, as when that removal's author was removed
+   * concurrently.
    */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;
-    // A device makes its sealed-box key with its first statement. So a saved membership log without that key came from
-    // a backup.
+    // A device generates its key pair for sealed boxes when it signs its first statement. So if it has a saved
+    // membership log but no such key pair, the log must have been restored from a backup.
     const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
     const key = (): Uint8Array => {
       if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));

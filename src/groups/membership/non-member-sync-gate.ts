@@ -1,7 +1,8 @@
 /**
- * Gates anti-entropy with neighbours who are not known to be members: removed devices, and newcomers whose grant has
- * not arrived. They get only the statements that prove that they are out, or that this device is in. Their other
- * messages are queued until they turn out to be members. Sans-I/O.
+ * Restricts anti-entropy with neighbours who are not known to be members: removed devices, and newcomers whose grant
+ * has not arrived here. Such a neighbour is sent only the membership statements that prove its removal, or that prove
+ * this device's own membership. Its announcements of other data are queued, and processed if it turns out to be a
+ * member. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -50,8 +51,9 @@ export class NonMemberSyncGate {
   readonly #leaving = new Map<PeerId, number>();
 
   /**
-   * Removed neighbours whose summaries do not list their removal yet, each with a back-off for offering it again. A
-   * neighbour with a full disk may have failed to save the removal.
+   * Neighbours who were removed from the group, and whose anti-entropy summaries do not yet show that they have the
+   * statements that removed them. Each has a back-off, after which this device offers it those statements again: a
+   * neighbour with a full disk may have failed to save them.
    */
   readonly #unaware = new Map<PeerId, { retries: number; ticks: number }>();
 
@@ -61,8 +63,9 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Whether this anti-entropy message may be sent to the neighbour: a non-member gets no `have`. Each replica checks a
-   * non-member's `want` itself.
+   * Whether this anti-entropy message may be sent to the neighbour. Only the summaries of this device's replicas
+   * (`have`) are withheld here, from a neighbour that is not a member. If such a neighbour requests data (`want`), each
+   * replica decides for itself how to answer.
    */
   mayGet(peer: PeerId, { type }: SyncMessage): boolean {
     return type !== 'have' || !this.#members.isOutside(peer);
@@ -83,8 +86,9 @@ export class NonMemberSyncGate {
    * @param inside the neighbours who were members before
    */
   membersChanged(inside: readonly PeerId[]): void {
-    // A neighbour that is not known as a member may just have sent its grant, and that grant may not count. This device
-    // can now tell which statements invalidate it, so it offers them to each neighbour whose messages it has queued.
+    // A neighbour that is not known as a member may just have sent the statement that admits it, and the membership
+    // rules may have rejected that statement. So offer each non-member whose anti-entropy messages are on hold the
+    // statements that show why it is not a member or, if there are none, those that admitted this device.
     for (const peer of this.#waiting.keys())
       if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))
@@ -93,8 +97,10 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Offers removed neighbours the proof of their removal again when their back-off is over, and cuts off those who left
-   * once their time to deliver their last messages is up. Call it every few seconds.
+   * Advances two kinds of timers for neighbours that are no longer members. A removed neighbour that has not confirmed
+   * its removal is offered the statements that prove it again, with exponential back-off. A neighbour that left by
+   * itself has a grace period to deliver its last messages, after which this device stops syncing messages with it.
+   * Call it every few seconds.
    */
   tick(): void {
     for (const [peer, wait] of this.#unaware) {
@@ -114,8 +120,8 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Stops offering a removed neighbour the proof of its removal, because its link has ended. The offer is made again on
-   * its next link.
+   * Call it when the link to a neighbour has ended. If that neighbour was removed from the group, this device stops
+   * repeating its offer to send the signed statements that removed it. The offer is made again on the next link.
    */
   left(peer: PeerId): void {
     this.#unaware.delete(peer);
@@ -129,8 +135,8 @@ export class NonMemberSyncGate {
     if (message.type === 'hello' || !this.#members.isOutside(from)) return message;
     if (message.type === 'give') return this.mayGive(from, message.name) ? message : undefined;
     if (message.type === 'want' && message.name === MEMBERSHIP_REPLICA) return this.#sendProof(from);
-    // Ignore the `want` of a peer that has never been a member. If it is a newcomer whose grant has not arrived here
-    // yet, it will ask again.
+    // Ignore a request for data (`want`) from a peer that, as far as this device knows, has never been a member. The
+    // peer may be a newcomer whose grant has not reached this device yet; it will then repeat the request.
     if (message.type === 'want' && message.name !== '') return this.#members.members.has(from) ? message : undefined;
     if (message.type === 'want') this.#offerProof(from);
     else if (this.#leaving.has(from)) return message;
@@ -145,7 +151,10 @@ export class NonMemberSyncGate {
     return summary === undefined ? undefined : { type: 'have', summaries: { [MEMBERSHIP_REPLICA]: summary } };
   }
 
-  /** Drains the queued messages of neighbours who have become members. */
+  /**
+   * Anti-entropy messages from a neighbour are queued while it is not known to be a member of the group. This method
+   * removes and yields the queued messages of each neighbour that has since turned out to be one.
+   */
   *admitted(): Iterable<readonly [from: PeerId, message: SyncMessage]> {
     for (const [peer, messages] of this.#waiting) {
       if (this.#members.isOutside(peer)) continue;
@@ -159,7 +168,10 @@ export class NonMemberSyncGate {
     this.#offerProof(peer);
   }
 
-  /** Sends a non-member the ids of the statements that it may request. */
+  /**
+   * Sends a non-member a `have` with the ids of the only membership statements that it may request: those that prove
+   * that it is not a member, or else those that prove that this device is one.
+   */
   #offerProof(peer: PeerId): void {
     if (this.#members.isRemoved(peer) && !this.#unaware.has(peer))
       this.#unaware.set(peer, { retries: 0, ticks: FIRST_PAUSE_TICKS });

@@ -9,7 +9,10 @@ export class GoodbyeTracker {
   readonly #members: MembershipLog;
   /** Members to whom this device is sending its goodbye, and who have not acknowledged it. */
   readonly #sentTo = new Set<PeerId>();
-  /** Members who have the goodbye. One who has left, too, no longer counts, since it may never forward it. */
+  /**
+   * The members who have received this device's goodbye, the statement by which it left the group. A receiver that has
+   * itself left since is disregarded, because it may never forward the goodbye.
+   */
   readonly #receivers = new Set<PeerId>();
 
   /** The group's keepers, as the core last reported them. */
@@ -28,16 +31,17 @@ export class GoodbyeTracker {
   }
 
   /**
-   * Whether a keeper has all of this device's data. A keeper that was once a member is disregarded: devices that still
-   * take it for a member do not use it as a keeper, and so would not fetch the goodbye from it.
+   * Whether a keeper has all of this device's data, including the goodbye by which this device left the group. A keeper
+   * that was once a member of the group is ignored. Members do not use a fellow member as a keeper, so a device that
+   * has not yet learned that the keeper's membership ended would not fetch the goodbye from it.
    */
   get isAtKeeper(): boolean {
     return this.keepers.some(({ id, hasAll }) => hasAll && !this.#members.members.has(id));
   }
 
   /**
-   * Records that the goodbye is in flight to a neighbour. Call it when that neighbour is being sent the membership
-   * statements that it lacks.
+   * Records that this device's goodbye, the statement by which it left the group, has been sent to a neighbour and is
+   * not yet acknowledged. Call it when sending that neighbour the membership statements that it lacks.
    */
   sending(peer: PeerId): void {
     if (this.isPending && this.#members.isIn(peer)) this.#sentTo.add(peer);

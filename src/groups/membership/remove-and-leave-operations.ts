@@ -57,14 +57,16 @@ export class RemoveAndLeaveOperations {
   readonly #port: HandlePort;
   #online: ReadonlySet<PeerId> = new Set();
   /**
-   * Resolves when the user's other devices are online, or after a timeout. Only the first change of roles waits for
-   * that, since some of those devices may be off for good.
+   * Resolves when the user's other devices are online, or after a timeout. This device awaits it before it changes a
+   * member's role, so that it can first fetch any role changes that those devices made. The promise is created once and
+   * reused, so later role changes do not wait again for a device that may be off for good.
    */
   #linking: Promise<unknown> | undefined;
   /**
-   * The group's I/O adapter (its shell) at the time when it last reported that members have upgraded the group. If that
-   * is still the current shell, this device has yet to follow. It is needed for group protocol v1, whose membership log
-   * does not record upgrades.
+   * Records that other members have upgraded the group to a newer protocol version, which the membership log of group
+   * protocol v1 cannot record. It is set to the group's current I/O adapter whenever an upgrade is reported. The group
+   * gets a new adapter when this device upgrades, too. So as long as the group still uses this adapter, this device has
+   * yet to upgrade.
    */
   #superseded: GroupShell | undefined;
 
@@ -101,9 +103,10 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Removes devices, after catching up with the members who are online.
-   * @param isPerson whether the other devices and the backup keys of their person go, too
-   * @param isUrgent whether to go ahead while members are offline
+   * Removes devices from the group. It first fetches missing messages and statements from the members who are online,
+   * since a removal invalidates those of a removed device that this device has not seen.
+   * @param isPerson whether to also remove the other devices of the same people, and the spare keys in their backups
+   * @param isUrgent whether to go ahead even if members who may have such messages or statements are offline
    */
   async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean): Promise<void> {
     const group = this.#group;
@@ -118,19 +121,24 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Catches up with the members who are online, before a statement that undoes whatever its author has not seen. If
-   * they have upgraded the group, this device follows and catches up again, since the previous topic gets nothing new.
-   * @param devices returns the devices that the statement affects. Catching up may reveal more of them
-   * @param isUrgent if true, it waits for offline members only while the group has just been opened
+   * Fetches the latest messages and statements from the members who are online. Call it before signing a statement such
+   * as a removal, which invalidates any messages and statements of the affected devices that the signer has not seen.
+   * If the members have upgraded the group, this device upgrades too and fetches again, since the previous topic gets
+   * nothing new.
+   * @param devices returns the devices that the statement will affect. The fetched statements may reveal more of them
+   * @param isUrgent if true, this method waits for offline members only in the first moments after the group was
+   *   opened, when they may simply not have connected yet
    * @returns the names of the people who may hold messages or statements of these devices that this device lacks
    */
   async unheard(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
     const group = this.#group;
     const { shell, protocol } = group;
     const unheard = await this.#catchUp(devices, isUrgent);
-    // If the members have upgraded the group, upgrade here, too, unless this device is leaving: an upgrade waits for a
-    // running `leave`, so that would deadlock. If the group stays on its old version, this device may lack messages
-    // from anybody, so the result names all other people.
+    // If the other members have upgraded the group to a newer protocol version, upgrade it on this device, too. Skip
+    // that while this device is leaving the group: an upgrade waits for a running `leave` call, which may be waiting
+    // for this method, so the two would deadlock. If the group stays on its old version here, any member may hold
+    // messages that this device lacks. This method then returns the names of all people except the user and the owners
+    // of `devices`.
     if (group.shell === shell && this.isUpgradeDue && !group.isEnding)
       await this.#port.moves(protocol.successor).catch(() => undefined);
     if (group.shell !== shell) return this.unheard(devices, isUrgent);
@@ -158,8 +166,10 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Catches up with the online members in the group's current topic, without following an upgrade.
-   * @returns the names of the people who may hold messages or statements of these devices that this device lacks
+   * Fetches missing messages and statements from the online members, for example before `devices` are removed. It uses
+   * only the group's current topic, even if other members have moved to a newer protocol version and its topic.
+   * @returns the names of the people who may still hold messages or statements that one of `devices` signed, and that
+   *   this device has not received
    */
   async #catchUp(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
     const group = this.#group;
@@ -176,8 +186,9 @@ export class RemoveAndLeaveOperations {
     if (!this.#online.has(this.#port.our)) return absent();
     await group.caughtUp(CATCH_UP_MS);
     const isInStep = (others().length === 0 && !isOpening) || (await this.#isInStep());
-    // Fetch the latest messages of the affected devices. If the group has just opened, fetch them from all neighbours:
-    // it may have synchronised with only one so far, which may lack as much as this device does.
+    // Ask for the latest messages of the devices that are about to be removed or to change role. If this device has
+    // only just opened the group, ask all its neighbours: so far it may have synchronised with only one of them, and
+    // that one may be equally out of date.
     await this.#poll(isOpening ? [...devices(), ...group.shell!.topic.neighbours] : devices());
     return isInStep ? absent() : others().map(({ name }) => name);
   }
@@ -188,8 +199,8 @@ export class RemoveAndLeaveOperations {
 
   /**
    * Waits until all other devices of the group are online, but at most until {@link CATCH_UP_MS} after the group was
-   * opened. Before that, a running device may not have connected yet, and looks like one that is off. Reading from
-   * keepers goes on during the wait.
+   * opened. So soon after opening, a device may seem offline only because it has not connected to this one yet. During
+   * the wait, the group continues to download the messages that it has missed from its keepers.
    */
   async #awaitLinks(): Promise<void> {
     const group = this.#group;
@@ -201,12 +212,13 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Catches up with the members and with the user's other devices, before a change of roles. A charter or a succession
-   * lists all admins and the invite policy, so it would undo a change by those devices that this one has not seen.
-   * @param isTakeover whether the owner's devices count, too. The owner is never reported as offline, being presumed
-   *   lost
-   * @returns the names of the offline members who may have seen such a change
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if there are any, unless `isUrgent`
+   * Fetches the latest statements from the members and from the user's other devices, before a change of roles. A
+   * charter or a succession restates the whole list of admins and the setting of who may invite. So it would undo any
+   * change to them that another of the user's devices has made, and that this device has not received.
+   * @param isTakeover true if the user is taking the group over from a lost owner. Changes made by the owner's devices
+   *   are then fetched, too, but the owner is never reported as offline
+   * @returns the names of the offline members who may have received a change that this device lacks
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if there are such members, unless `isUrgent`
    */
   async catchUpOnRoles(isUrgent: boolean, isTakeover: boolean = false): Promise<readonly string[]> {
     const [group, { our }] = [this.#group, this.#port];
@@ -223,17 +235,22 @@ export class RemoveAndLeaveOperations {
     throw unheardError(group.name, unheard, unseen, 'could be undone');
   }
 
-  /** Raises `unheard` for a change of owner, if {@link catchUpOnRoles} has returned any names. */
+  /**
+   * Warns the app, with the group event `unheard`, that a change of owner undoes any role changes that only offline
+   * members have seen.
+   * @param people the names of those members, from {@link catchUpOnRoles}. If there are none, no warning is emitted
+   */
   warnUnheardRoles(people: readonly string[]): void {
     const reason = `the change of owner undoes changes of roles that only these members have seen: ${people.join(', ')}`;
     if (people.length > 0) this.#group.warn({ name: 'unheard', reason });
   }
 
   /**
-   * Asks neighbours directly for the latest messages and statements of these devices. Being in sync by anti-entropy is
-   * not enough, since a message that is still being flooded is in no neighbour's summary yet. A device that is asked
-   * announces its latest statements before it answers. If one does not answer, the caller is only delayed.
-   * @param devices those that are about to be removed or to get another role, or the user's own
+   * Asks neighbours directly for the latest messages and statements written by `devices`. It is not enough that
+   * anti-entropy reports this device as in sync, since a message that is still being flooded is not yet in the version
+   * vectors that the neighbours have sent. A neighbour that is asked announces its latest statements before it answers.
+   * If a neighbour does not answer, this method still resolves, after a timeout.
+   * @param devices the devices that are about to be removed or to get another role, or the user's own devices
    */
   async #poll(devices: readonly PeerId[]): Promise<void> {
     const group = this.#group;
@@ -241,16 +258,16 @@ export class RemoveAndLeaveOperations {
     const isRelayed = devices.some((one) => this.#online.has(one) && !neighbours.includes(one));
     const asked = neighbours.filter((peer) => isRelayed || devices.includes(peer));
     if (asked.length === 0) return;
-    // A failure is ignored. If the group accepts no commands, the removal or change of roles that follows fails, too,
-    // and reports the reason.
+    // Errors are ignored here, because this request only prepares for a removal or a change of roles. If the group's
+    // core cannot run the request, that operation will fail in the same way, and report the reason.
     await group.command((core) => core.poll(asked)).catch(() => undefined);
     await group.caughtUp(CATCH_UP_MS);
   }
 
   /**
-   * Waits up to {@link CATCH_UP_MS} until this device has caught up with a member, and returns whether it has. A device
-   * that was restored from a backup needs this time: members offer it their messages only once they have its grant,
-   * which takes a few round trips.
+   * Waits up to {@link CATCH_UP_MS} until a neighbour recognises this device as a member and anti-entropy with it is
+   * complete. Returns whether that happened. A device that was restored from a backup needs the wait: members offer it
+   * the group's messages only after they have received the statement that admits it, which takes a few round trips.
    */
   async #isInStep(): Promise<boolean> {
     for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
@@ -269,11 +286,12 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Signs this device's goodbye.
-   * @param successor the next owner. The succession is signed in the same event, so that members get it and the goodbye
-   *   together
-   * @param onUpgradeDue called if catching up has revealed an upgrade. It may throw, and then nothing is signed
-   * @returns whether a member has received the goodbye, or none needs it
+   * Signs this device's goodbye, the statement by which it leaves the group.
+   * @param successor the next owner. The statement that names this owner is signed atomically with the goodbye, so that
+   *   members receive both together
+   * @param onUpgradeDue called if this device, while it syncs with members before leaving, learns that the group has
+   *   moved to a newer protocol version. If the callback throws, nothing is signed
+   * @returns whether a member has received the goodbye, or no member needs to receive it
    */
   async signGoodbye(
     isEverywhere: boolean,
@@ -295,18 +313,21 @@ export class RemoveAndLeaveOperations {
       if (successor) new RoleChangeSigner(roles!).expectSuccessor(successor);
     };
     if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
-    // Check that this device may remove these devices and name the successor, before the leave is recorded in
-    // `node.me`. Otherwise a call that is then refused would hide the group on the user's other devices.
+    // Check now that this device has the authority to remove the user's devices that are leaving, and to name the next
+    // owner if one was given. Further down, the departure is recorded in the device group (`node.me`), which hides this
+    // group on the user's other devices. That must not happen for a `leave` call that is then refused.
     if (isIn() || successor) await group.command(expectAllowed);
     const unheardOnRoles = successor ? await this.catchUpOnRoles(isUrgent) : [];
-    // Decide whether to catch up with members first. That can matter even if only this device leaves: its goodbye
-    // invalidates any admission by its any-member links or its backups that it has not seen.
+    // Decide whether to fetch the members' latest statements before signing the goodbye. That matters even if no other
+    // device leaves with this one. Another device may have joined through an any-member link or a backup that this
+    // device made, and the goodbye would invalidate that admission unless this device has received it first.
     const mayBeBehind = removesOthers() || (isIn() && (this.#openingMs > 0 || this.#hasLinkKeys));
     const behind = mayBeBehind ? await this.unheard(() => this.#peersAmong(devicesNow()), !removesOthers()) : [];
     if (mayBeBehind && this.isUpgradeDue) onUpgradeDue();
     const unheard = removesOthers() ? behind : [];
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
-    // Catching up may have changed the devices and the roles.
+    // Check again that this device may remove the user's devices and name the next owner. The sync with other members
+    // above may have brought statements that change which devices the user has, or who has which role.
     if (successor || removesOthers()) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     this.warnUnheardRoles(unheardOnRoles);
@@ -330,13 +351,15 @@ export class RemoveAndLeaveOperations {
     // If this was the only device that the group ever had, nobody needs its goodbye, and nobody can readmit it, so
     // there is nothing to deliver or to save.
     if (group.people.length === 0 && members.members.size === 1) return true;
-    // A device that was removed has no goodbye to deliver, unless it has accepted a new invite since, and the grant
-    // from that invite has yet to arrive.
+    // If another member has removed this device, it need not send a goodbye, the statement by which it removes itself.
+    // The exception is when the user has since accepted a new invite to the group: the device may then have been
+    // admitted again by a statement that it has not received yet.
     if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
-      // Save this device's last sequence number, so that it reuses none if it is readmitted. That is needed if the
-      // removal has invalidated its last messages, whose numbers members may have seen. It is always needed for the
-      // group's creator, which counts as a member even with an empty membership log, and so could write on its return
-      // before members have told it its last number.
+      // This device was removed. Save the sequence number of its last message, so that it reuses no number if it is
+      // readmitted. Normally the other members tell a returning device its last number, so saving is needed in only two
+      // cases. First, the removal has invalidated the device's last messages, although some members may have seen them.
+      // Second, this device created the group: a creator is a member even with an empty membership log, so on its
+      // return it could write a message before it has heard from any member.
       await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
       return true;
     }
@@ -348,9 +371,10 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Saves this device's goodbyes and last sequence number, in case it is readmitted.
-   * @param known the last of this device's sequence numbers that members can tell it when it returns. If the device has
-   *   used no higher number, nothing needs saving
+   * Saves the sequence number of this device's last message, and any statements by which it left the group. If the
+   * device is readmitted later, it continues from that number, and so reuses none.
+   * @param known the highest of this device's sequence numbers that it could learn from other members after a
+   *   readmission. If it has used no higher number, nothing is saved
    */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;
@@ -370,8 +394,10 @@ export class RemoveAndLeaveOperations {
 }
 
 /**
- * The error for a removal while members are offline.
- * @param people names of the members who may have messages or grants that the removal would delete
+ * Creates the error that refuses a removal or a change of owner because some members are offline. They may have data
+ * that this device has not received, and that the operation would invalidate: messages and grants by the removed
+ * devices, or changes of roles.
+ * @param people the names of the offline members
  */
 function unheardError(
   name: string,
@@ -387,10 +413,12 @@ function unheardError(
 }
 
 /**
- * All devices and backup keys that have to go so that the person who has this device has no access: those with a grant
- * of the same person, under any of that person's admissions. A claim that the device has not confirmed with `agree`
- * counts only if the device has no other grant. Otherwise a member could claim the devices of others, and have them
- * removed along with its own.
+ * The devices and spare keys (the keys in backups) that must all be removed to take access away from the person who
+ * owns `device`. If that person was admitted to the group more than once, the devices of every admission are included.
+ *
+ * A member can claim any device as their own. So a claim that the device has not confirmed with an `agree` statement is
+ * ignored, unless the device is in the group only through such claims. Otherwise a member could claim other people's
+ * devices, and removing that member would remove those, too.
  */
 function devicesWith(device: PeerId, grants: readonly Grant[]): readonly PeerId[] {
   const open = grants.filter(({ isOpen }) => isOpen);

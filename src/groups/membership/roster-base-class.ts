@@ -33,8 +33,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Every device that is or was a member. */
   members: ReadonlyMap<PeerId, Member>;
   /**
-   * Ids of grants that were ended in this or an earlier evaluation of the membership log. `KeyAccess` uses them to
-   * notice a removal that has stopped counting.
+   * Ids of the grants that this device has seen ended by a removal, now or at any earlier time when it computed the
+   * group's members. A statement that arrives later can invalidate a removal. If that happens, these ids let the device
+   * notice it, and keep withholding the group key from the removed device.
    */
   #witnessed: ReadonlySet<string> = new Set();
   /**
@@ -111,10 +112,11 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A device that was admitted several times may have been removed once and have left another time. It counts as
-    // having left if its goodbye came last, that is, if it knew of all its grants when it signed the goodbye. That is
-    // so if the goodbye ends all the grants. It is also so if the goodbye ends one, and its field `knew`, the number of
-    // the device's grants that had already ended, equals at least the number of the others.
+    // A device that was admitted several times has several grants, and may have been removed once and have left another
+    // time. It is considered to have left if its goodbye (its removal of itself) was the last of these events. That is
+    // the case if the goodbye ends all of the device's grants. It is also the case if the goodbye ends one grant, and
+    // the device already knew that all its other grants had ended. The goodbye's field `knew` says how many ended
+    // grants the device knew of.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -122,7 +124,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return grants.some(({ ends }) => !ends.some(({ by }) => by === device));
   }
 
-  /** Whether another device of the same person has removed the device and stayed in the group, as after a loss. */
+  /**
+   * Whether `device` was removed by another device of the same person, and that other device stayed in the group. This
+   * happens, for example, when a user loses a phone and uses their laptop to remove it.
+   */
   isSingledOut(device: PeerId): boolean {
     return this.state.grants.some((grant) => grant.device === device && isSingledOut(this.state, grant));
   }
@@ -173,10 +178,11 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The id of a grant, not ended, by which another device of the same user claims `device` as its own, if `device` has
-   * yet to confirm that claim with an `agree` statement.
+   * Finds a claim that `device` has yet to confirm with an `agree` statement: an `add` by which another device of the
+   * same user admitted `device` as that user's own. Claims whose grants have ended are ignored.
    * @param person the user's first device in this group
-   * @param isOwn whether another device is linked to this one by `node.me`
+   * @param isOwn whether another device is in the user's device group (`node.me`)
+   * @returns the id of the claim's grant, or `undefined` if there is no such claim
    */
   toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
     return this.state.grants.find((grant) => {
@@ -196,7 +202,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(this.current.map(({ statement }) => statement.hash))].sort();
   }
 
-  /** The `secret` statements that count and that no other `secret` replaces. They name the {@link secrets}. */
+  /**
+   * The key rotations (statements of type `secret`) that count, and that no later rotation has superseded. Each has the
+   * hash of one of the epoch secrets from which the current group key is derived.
+   */
   get current(): readonly SignedStatement<NewSecret>[] {
     const all = this.counted<NewSecret>('secret');
     const replaced = new Set(all.flatMap(({ statement }) => statement.replaces));
@@ -213,7 +222,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return this.counted<Removal>('remove').some(({ statement }) => statement.ends.includes(grant));
   }
 
-  /** The counting `add` statements that admitted the device. */
+  /** The `add` statements for this device that the membership rules accept. */
   addsOf(device: PeerId): readonly SignedStatement[] {
     return this.counted<Add>('add').filter(({ statement }) => statement.device === device);
   }
@@ -226,8 +235,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The removals that prove that a device is no member: those that ended the device's grants and, if an `add` of the
-   * device does not count, those that ended the grants of that `add`'s signer.
+   * The removal statements that prove that a device is not a member. They include the removals of the device itself. If
+   * the membership rules reject an `add` statement that would have admitted the device, they also include the removals
+   * of that statement's signer, and so on for the devices that admitted the signer.
    */
   reasonsAgainst(device: PeerId): readonly SignedStatement[] {
     const asked = new Set([device]);
@@ -238,8 +248,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       for (const { id, by, statement } of this.statements)
         if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
           asked.add(by);
-          // This `add` does not count, and the device is to be shown why. Its signer may have been removed and
-          // readmitted since. So also include the removals that ended the grant under which the `add` was signed.
+          // This `add` does not count, and the result must prove why. If its signer was removed and later readmitted,
+          // `endsOf` returns no removals for the signer, who is a member again. So look up the grant that the signer
+          // held when it signed the `add`, and include the removals that ended that grant.
           reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
         }
     }
@@ -256,18 +267,18 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       if (one === undefined || found.has(one)) return;
       take(counted.get(one.statement.place));
       found.add(one);
-      // A device that a person claims as their own acts for that person only with its `agree` statement, so the `agree`
-      // is a dependency of the `add`.
+      // If this statement is an `add` by which a person admits a device as their own, it takes effect only once that
+      // device has confirmed it with an `agree` statement. So the result must include that `agree`, too.
       take(agreements.get(one.id));
-      // The receiver may hold a removal of this statement's author that does not count here, because the remover was
-      // removed in turn. So the removals of the remover are dependencies, too: they make the receiver disregard that
-      // removal.
+      // Suppose that A signed this statement, B removed A, and C removed B, which invalidated B's removal of A. A peer
+      // that has only B's removal of A would reject the statement. So also include C's removal of B as a dependency.
       for (const { statement } of overruled as readonly SignedStatement<Removal>[])
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
-          // If two devices of one person remove each other, the one that was admitted first wins, provided that it has
-          // signed a statement that the other's removal would invalidate. So the result includes one such statement. A
-          // peer that has only the returned statements then finds the same winner.
+          // When two devices of one person remove each other, the device that was admitted first stays, but only if it
+          // has signed a statement that would stop counting if it were removed. So also return one such statement: one
+          // that was signed under a grant that this removal ends, and that the removal does not list in `keeps`. A peer
+          // that has only the returned statements then agrees with this node on which device stays.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }
@@ -285,8 +296,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The spare keys (of backups) that `by` should remove: those of people who have no device left in the group, and whom
-   * the person of `by` admitted, directly or through others.
+   * The spare keys that the device `by` should remove from the group, because their owners have no device left in it. A
+   * spare key is the key in a backup that admits a restored device. Only owners whom the user of `by` admitted,
+   * directly or through other members, are considered.
    */
   orphans(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);
@@ -301,9 +313,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 
   protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
     const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
-    // Any member can sign a grant that claims another's device as its own. So a device prefers to sign under a grant
-    // that is no claim, or one that it has confirmed with an `agree` statement. An unconfirmed claim is the last
-    // resort.
+    // A person can admit a device as one of their own, but any member could falsely do so with someone else's device.
+    // So the device prefers to sign under a grant that does not declare it to be the inviter's own device, or under one
+    // whose declaration it has confirmed with an `agree` statement. It uses an unconfirmed grant only if it has no
+    // other.
     return open.find((grant) => grant.home !== undefined || !this.#isClaimed(grant)) ?? open[0];
   }
 
@@ -324,8 +337,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
 }
 
 /**
- * Derives one `Member` for each device from its grants: a grant that has not ended wins, or else the one under which
- * most messages count. Link keys are left out.
+ * Derives one `Member` for each device. A device that was admitted more than once has several grants. Its `Member` is
+ * then based on a grant that has not ended or, if all have, on the one whose removal leaves the most of the device's
+ * messages valid. Grants of link keys and spare keys are skipped, since those are not devices.
  */
 function membersIn(grants: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
   const members = new Map<PeerId, Member>();

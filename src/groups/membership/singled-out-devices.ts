@@ -1,13 +1,16 @@
 /**
- * Tells a device that its own person removed, as after a loss, from a device that went out with that whole person. Only
- * the latter may return with the person, whose list of devices may be from before the loss. Sans-I/O.
+ * Distinguishes two ways in which a device can have been removed from a group: by another device of the same person
+ * that stayed in the group, as when the removed device was lost; or together with all of that person's devices. When
+ * the person rejoins, only a device of the second kind is readmitted automatically. The person's own list of devices
+ * cannot decide this, because it may be outdated and still name the lost device. Sans-I/O.
  */
 import type { EvaluatedGrant, MembershipState } from './membership-state.ts';
 import type { Add, Removal, SignedStatement } from './statement-types.ts';
 
 /**
- * Whether another device of the same person has removed this grant and stayed in the group, and that person has not
- * admitted the grant's device again since.
+ * Whether the device that holds this grant was removed individually by its own user, as after its loss: another device
+ * of the same person signed the removal, and was not itself leaving the group. False if that person has admitted the
+ * removed device again since.
  */
 export function isSingledOut({ grants, counted, stored }: MembershipState, grant: EvaluatedGrant): boolean {
   const claimOf = ({ add }: EvaluatedGrant): Add | undefined => {
@@ -17,13 +20,19 @@ export function isSingledOut({ grants, counted, stored }: MembershipState, grant
   const rootOf = (one: EvaluatedGrant): EvaluatedGrant => (claimOf(one) ? rootOf(one.under!) : one);
   const ofPerson = grants.filter((one) => rootOf(one) === rootOf(grant));
   const ageOf = (one: EvaluatedGrant): number => claimOf(one)?.count ?? 0;
-  // An automatic grant whose signer knew of no removal (`knew` is 0) is no decision to take the device back.
+  // A node signs grants for its user's other devices automatically, and records in the field `knew` how many of that
+  // device's earlier grants it knew to have ended. If that is 0, the signer was unaware that the device had been
+  // removed, so the new grant is not a decision to readmit it.
   const isReadmission = (one: EvaluatedGrant): boolean =>
     one.device === grant.device && ageOf(one) > ageOf(grant) && claimOf(one)!.knew !== 0;
   if (grant.ends.some(({ by }) => by === grant.device) || ofPerson.some(isReadmission)) return false;
-  // Removals that do not count are evidence, too: a concurrent removal of the whole person invalidates them.
+  // Search all stored statements, including those that do not count. Suppose a person removes one of their own devices,
+  // while another member concurrently removes that whole person. The first removal then does not count, but it still
+  // shows that the person wanted that device out of the group.
   const statements = [...stored.values()];
-  // A device that joined separately, and was claimed later, may sign under a grant of another person.
+  // Collect the person's other devices, so that the removals that they signed can be searched under every grant that
+  // they hold, and not only under this person's grants. A device may have joined the group as a separate person before
+  // this person claimed it, and may still sign under that earlier grant.
   const siblings = new Set(ofPerson.map(({ device }) => device).filter((device) => device !== grant.device));
   return grants.some(({ add, device }) => {
     const removals = siblings.has(device) ? removalsUnder(add, statements) : [];
@@ -40,9 +49,11 @@ function removalsUnder(grant: string, statements: readonly SignedStatement[]): r
 }
 
 /**
- * Whether a removal is part of leaving with all devices: its author's next statements are removals, up to a goodbye.
- * After any other removal, the author rotates the key, which leaves a gap in the Lamport timestamps of its removals.
- * @param removals all that were signed under the same grant
+ * Whether a device signed this removal because its user was leaving the group with all of their devices. In that case
+ * the device signs only removals, with consecutive Lamport timestamps, and the last one removes the device itself. A
+ * device that stays in the group rotates the key after a removal. The rotation uses up a timestamp, so the timestamps
+ * of that device's removals are not consecutive.
+ * @param removals all removals that the device signed under the same grant
  */
 function leadsToGoodbye({ place, count }: Removal, removals: readonly Removal[]): boolean {
   const next = removals.find((one) => one.count - count === 1);

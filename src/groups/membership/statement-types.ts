@@ -30,9 +30,10 @@ export interface Add extends Origin {
   /** True if `device` is a link key: no member, but able to admit one device. */
   readonly isKey?: boolean | undefined;
   /**
-   * Set if a node signed the grant automatically, as it does for its user's other devices. It is the number of the
-   * admitted device's earlier grants that the signer knew to have ended. If more have ended, the signer had missed a
-   * removal, and that removal prevails over this grant.
+   * Set only if a node signed this `add` statement without asking its user, as it does to admit that user's other
+   * devices. The value is how many of the admitted device's earlier grants had been ended by removals, as far as the
+   * signer knew. If the membership log shows more ended grants than that, the signer had missed a removal of the
+   * device, and that removal prevails over this `add`.
    */
   readonly knew?: number | undefined;
   /** In v3: the id of the succession that named the owner whom this statement's author recognises. */
@@ -50,23 +51,31 @@ export interface Removal extends Origin {
   /** The sequence number of the removed device's last message that still counts. */
   readonly upTo: number;
   /**
-   * For each removed device, the sequence number of its last message that still counts. It is set only in an `expel`
-   * statement of v3, which removes all devices of a person, so that the single number in `upTo` does not suffice.
+   * For each removed device, the sequence number of its last message that stays valid. It is set only when a removal in
+   * group protocol v3 removes all devices of a person at once (wire type `expel`). Each device numbers its own
+   * messages, so the field `upTo`, which holds that number for a single device, is not enough then.
    */
   readonly last?: Positions;
   /**
-   * In a goodbye of v3: how many other grants of its device the author knew to have ended. Members use the number to
-   * tell leaving from being removed.
+   * Set in a goodbye of group protocol v3: the number of the leaving device's other grants that it knew to have ended.
+   * A device that was admitted several times may have been removed once and have left another time. If this number
+   * covers all its other grants, members conclude that the goodbye came last, and treat the device as having left
+   * rather than as removed.
    */
   readonly knew?: number | undefined;
   /**
-   * In v3: true if the removal ends a grant that exists only in a backup file, and is not in the membership log. The
-   * grant may still turn up, so garbage collection must retain the removal.
+   * In v3: true if this removal revokes the spare key in a backup file, whose grant is so far only in that file and not
+   * in the membership log. Restoring the backup could still add the grant to the log, so garbage collection must retain
+   * the removal.
    */
   readonly isRevocation?: boolean | undefined;
 }
 
-/** The sequence number of the last message of each device. A device that is not listed has 0. */
+/**
+ * Cut-off points in devices' message logs, which a membership statement records to say after which messages a removal
+ * or a change of role takes effect. Maps each device to the sequence number of its last message before that point. A
+ * device that is not listed counts as 0.
+ */
 export type Positions = ReadonlyMap<PeerId, number>;
 
 /** A device agrees to belong to the person who claimed it. */
@@ -79,7 +88,10 @@ export interface ProfileStatement extends Origin {
   readonly type: 'profile';
   readonly name: string;
   readonly key: Uint8Array;
-  /** In v3: the id of the succession whose owner the device accepts. */
+  /**
+   * In group protocol v3: says whom this device recognises as the group's owner, by the id of the succession statement
+   * that named that owner. If the owner is the group's creator, this is the constant `CREATION`.
+   */
   readonly reign?: string;
 }
 
@@ -150,8 +162,9 @@ export interface Forget extends Origin {
 interface Unknown extends Origin {
   readonly type: 'unknown';
   /**
-   * In v2: true if the statement's type on the wire is `upgrade`. Release 9ff840f does not know that type, and all
-   * releases must agree on which statements count. So the rules for unknown statements apply to it, with their quota.
+   * In group protocol v2: true if the statement's type on the wire is `upgrade`. Release 9ff840f does not know that
+   * type, and all releases must agree on which statements count. So this release also treats it as a statement of
+   * unknown type, subject to the limit on how many of those a device may sign.
    */
   readonly isUpgrade?: boolean;
 }
@@ -175,9 +188,9 @@ export const MAX_PER_GRANT = 128;
 /** The most earlier `secret` statements that one key rotation can replace: two for each of 256 devices. */
 export const MAX_REPLACED = 512;
 /**
- * In v2: the most statements of each type that count under one grant. If a device signs too many of `profile`, `secret`
- * or an unknown type, the newest count. Those three quotas are above 1 because a removal of the device may list older
- * statements as still valid, and these use the quota, too.
+ * In v2: the most statements of each type that count under one grant. If a device signs too many statements of the type
+ * `profile`, `secret` or an unknown type, the newest count. But older statements come first, and use up the quota, if a
+ * removal of that device lists them as still valid. Those three quotas are above 1 to leave room for both.
  */
 export const QUOTAS: Readonly<Record<OfV2['type'], number>> = {
   add: MAX_PER_GRANT,

@@ -1,9 +1,10 @@
 /**
- * The entries that apps in a group write to its message log (docs/protocol/apps.md). They share their author's sequence
- * numbers with the chat, and are never evicted. Sans-I/O.
+ * The entries that apps in a group write to its message log (docs/protocol/apps.md). A device numbers its app entries
+ * and its chat messages in one sequence. Old chat messages are pruned, but app entries never are. Sans-I/O.
  *
- * A version vector cannot tell evicted chat from a lost app entry. So each entry, of either kind, names its author's
- * previous app entry, and a named entry that is not stored is a hole.
+ * A version vector cannot show whether an absent sequence number was a pruned chat message, or an app entry that never
+ * arrived. So each chat message and each app entry refers to its author's previous app entry. If that entry is not
+ * stored here, it is known to be missing, which the code calls a hole.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { BLOCK } from './storage-blocks.ts';
@@ -20,9 +21,10 @@ export const APP_ENTRY = '~';
  */
 const MAX_HOLES = 1_024;
 /**
- * At most {@link MAX_HOLES} missing app entries are tracked for an author. If more are missing, this sequence number is
- * recorded as missing in their place. No entry has it, so it never arrives, and the app entries count as incomplete
- * until the node's next start works out anew which are missing.
+ * A placeholder sequence number that means "more app entries are missing than can be listed". Each author's set of
+ * missing app entries is limited to {@link MAX_HOLES} numbers, and this value is added in place of any further ones. No
+ * real entry has this number, so the set never becomes empty, and the app entries count as incomplete until the set is
+ * rebuilt at the node's next start.
  */
 const UNLISTED = 0;
 /** The storage overhead of an entry, in bytes. */
@@ -36,11 +38,11 @@ interface Logged {
 }
 
 /**
- * A storage block (256 consecutive entries of one author under one database key) with only app entries, none of which
- * names a file. It is not decoded until `open` is called.
+ * A storage block (256 consecutive entries of one author under one database key) that has only app entries, none of
+ * which has a file attachment. The entries are decoded lazily, by this interface's method `open`.
  */
 export interface ClosedBlock<E> {
-  /** The number of the block's first entry. */
+  /** The sequence number, in its author's log, of the first entry in this storage block. */
   readonly number: number;
   /** The size of all entries of the block, in bytes. */
   readonly size: number;
@@ -113,7 +115,11 @@ export class AppEntryLog<E extends Logged> {
     if (holes?.delete(number) === true && holes.size === 0) this.holes.delete(author);
   }
 
-  /** Drops the author's entries after this number, which no longer count. @returns the dropped entries */
+  /**
+   * Drops the author's app entries with sequence numbers above `last`. Called when the membership rules no longer
+   * accept those entries, as after the author's removal from the group.
+   * @returns the dropped entries
+   */
   dropAfter(author: PeerId, last: number): readonly E[] {
     for (const hole of this.holes.get(author) ?? []) if (hole > last) this.fill(author, hole);
     const line = this.#open(author, 1, Infinity);

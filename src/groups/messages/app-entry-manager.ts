@@ -1,6 +1,7 @@
 /**
- * Manages app entries, which the apps that run in a group write to its message log: enforces their quota, asks members
- * for missing ones (holes), and saves those that a removal has revoked.
+ * Manages app entries, which the apps that run in a group write to its message log. It enforces their storage quota,
+ * and asks members for missing ones. It also saves the entries that became invalid when their author was removed from
+ * the group, so that an app that was not running at the time can be told later.
  */
 import { attachmentsIn } from '../files/attachment.ts';
 import { isPeerId } from '../../base/ids.ts';
@@ -16,7 +17,10 @@ import { appBlocksKey, closedBlocksKey } from '../core/saved-group.ts';
 import type { AskedReplica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { listOf } from './wire.ts';
 
-/** The name of the anti-entropy replica that fetches holes: app entries that are known to exist, and are missing. */
+/**
+ * The replica name under which this device asks its neighbours, through anti-entropy, for app entries that it knows to
+ * exist but does not have. The code calls such missing entries holes.
+ */
 export const APP_HOLES = 'app-holes';
 /**
  * The database key of the newest app entries that stopped counting because their author was removed. They are saved so
@@ -34,8 +38,9 @@ const MAX_REVOKED_BYTES: number = 2 ** 20;
  */
 const WRITE_SHARE = 1 / 4;
 /**
- * The share of `limits.maxSavedBytes` up to which this device stores app entries of others. It is above the share at
- * which a device stops writing its own, since concurrent writers can exceed that quota together.
+ * This device stores app entries from other devices only while all of the group's app entries take less than this
+ * fraction of `limits.maxSavedBytes`. A device stops writing its own app entries at a lower fraction, `WRITE_SHARE`.
+ * The margin is needed because devices that write concurrently can together exceed that lower limit.
  */
 const STORE_SHARE = 3 / 8;
 /**
@@ -76,8 +81,10 @@ export class AppEntryManager {
   pendingBytes = 0;
   readonly #port: AppEntriesPort;
   /**
-   * The lists that this object has saved, by database key. Each names the storage blocks of an author that hold only
-   * app entries. They are cached, since the saved values show a write only after its event has ended.
+   * A write-through cache of lists in the group's saved values, by database key. Each list belongs to one author, and
+   * has the indexes of blocks (256 consecutive log entries, saved as one value) that consist only of app entries. The
+   * cache is needed because a read of the saved values does not see the writes of the event that is still being
+   * handled.
    */
   readonly #blocks = new Map<string, readonly number[]>();
   /** Authors who are already recorded on disk as having written app entries. */
@@ -99,7 +106,10 @@ export class AppEntryManager {
     return (this.log.holes.size === 0 || this.#holes.length === 0) && !this.#port.isFull();
   }
 
-  /** The author and sequence number of each missing app entry, except void ones, which need not be fetched. */
+  /**
+   * The author and sequence number of each app entry that this device is missing. Entries that are void, because their
+   * author had the role `reader`, are left out: apps ignore them, so they need not be fetched.
+   */
   get #holes(): readonly (readonly [PeerId, number])[] {
     const voids = this.#port.voids();
     return [...this.log.holes].flatMap(([author, holes]) =>
@@ -116,7 +126,10 @@ export class AppEntryManager {
     return this.log.bytes < this.#port.maxSavedBytes * STORE_SHARE;
   }
 
-  /** The newest entries that a removal has revoked, as their authors signed them. */
+  /**
+   * The newest app entries that stopped counting because their author was removed from the group, each as the bytes
+   * that its author signed.
+   */
   get revoked(): readonly Uint8Array[] {
     return (this.#port.saved.get(REVOKED) ?? []) as readonly Uint8Array[];
   }
@@ -157,8 +170,9 @@ export class AppEntryManager {
   }
 
   /**
-   * Reports the app entries that were added or stopped counting, and whether any known entry is missing, if that has
-   * changed. Call it at the end of each event.
+   * Emits an update with the app entries that the current event has added or invalidated. It also emits one if the log
+   * of app entries has become complete or incomplete, where complete means that this device stores every app entry that
+   * it knows to exist. Call it at the end of each event.
    */
   flush(): void {
     const { isComplete } = this;
@@ -172,8 +186,9 @@ export class AppEntryManager {
   }
 
   /**
-   * Whether to request the missing app entries now. The request waits until anti-entropy has caught up. Call it at each
-   * tick.
+   * Whether to ask the neighbours now for the app entries that this device is missing. That waits until anti-entropy
+   * has received a neighbour's summaries and has no `want` outstanding. The same request to the same neighbours is
+   * repeated only once a minute. Call this at each tick.
    */
   isRepairDue({ isCaughtUp, neighbours }: Pick<AntiEntropy, 'isCaughtUp' | 'neighbours'>): boolean {
     const wanted = this.#wanted;
@@ -185,8 +200,9 @@ export class AppEntryManager {
   }
 
   /**
-   * Makes the replica that fetches missing app entries. The message log's own replica does not deliver those below an
-   * author's floor, the sequence number up to which the requester or the sender has pruned.
+   * Makes a separate anti-entropy replica through which members request missing app entries by author and range of
+   * sequence numbers. Ordinary anti-entropy of the message log cannot recover all of them: for each author, it skips
+   * the sequence numbers up to which either of the two members has pruned its messages.
    * @param take stores an entry, and returns whether it is new
    */
   replica(take: (entry: Entry) => boolean): AskedReplica {
@@ -195,8 +211,9 @@ export class AppEntryManager {
       lacks: () => false,
       request: () => this.#wanted,
       missing: (request, maxBytes) => {
-        // If a requested range does not fit, the delta has its newest entries. The oldest of those names its
-        // predecessor, which the requester then asks for.
+        // If a requested range of app entries exceeds `maxBytes`, reply with only its newest entries. Each entry
+        // carries the sequence number of its author's previous app entry, so the requester notices that older ones are
+        // still missing, and requests those next.
         const list: Uint8Array[] = [];
         let room = maxBytes;
         for (const [author, after, upTo] of (Array.isArray(request) ? request : [])

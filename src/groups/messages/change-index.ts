@@ -16,7 +16,10 @@ export class ChangeIndex {
     return id;
   }
 
-  /** @returns the id of the message that the entry changed, if it is an edit or a take-back */
+  /**
+   * Removes an edit or a take-back from the index.
+   * @returns the id of the message that it edited or took back, or `undefined` for any other kind of entry
+   */
   drop(entry: Entry): string | undefined {
     const id = entry.changes?.id;
     const others = this.#all.get(id ?? '')?.filter((one) => one !== entry) ?? [];

@@ -27,8 +27,9 @@ export function forkOrigin({ author, number, signed }: Entry): string {
 }
 
 /**
- * A message that repeats an earlier one under a new id names the original in its field `origin`. This splits that field
- * into the original's id and, if its author has accidentally used that id twice, its hash.
+ * Parses a message's `origin` field. A message has that field if it is an earlier message signed again under a new id,
+ * as when two groups are merged. The field holds the earlier message's id. If the author accidentally gave that id to
+ * two messages, the field is `id#hash`, where the message hash says which of the two is meant.
  */
 export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
   return origin.split(SEPARATOR, 2) as [string, string?];
@@ -42,8 +43,9 @@ export class DuplicateMessages {
    */
   readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
   /**
-   * If a device has accidentally given several messages the same id, it signs each again under a new id. This maps the
-   * reused id to the references (`id#hash`) by which the new messages name their originals.
+   * A device's log forks if the device accidentally gives several messages the same id. To repair that, the device
+   * signs each of those messages again under a new id, and each new message refers to its original by the string
+   * `<reused id>#<hash of the original>`. This maps each reused id to those strings.
    */
   readonly #forks = new Map<string, Set<string>>();
   readonly #isSamePerson: (one: PeerId, other: PeerId) => boolean;
@@ -99,8 +101,9 @@ export class DuplicateMessages {
   }
 
   /**
-   * The ids of the other entries that are the same message as this one, signed under another id. When this entry
-   * arrives or changes, they may have to be hidden from the app, shown, or updated.
+   * A person's devices may sign the same message several times under different ids, as in a merge of groups, and the
+   * app sees only one of these duplicates. This returns the ids of the given entry's duplicates. When the entry arrives
+   * or changes, they may have to be hidden from the app, shown, or updated.
    */
   affectedBy(id: string, entry: Entry | undefined): readonly string[] {
     if (this.#byOrigin.size === 0) return [];
@@ -116,19 +119,21 @@ export class DuplicateMessages {
 }
 
 /**
- * A device that has accidentally given two messages the same id signs both again under new ids. If the entry is such a
- * replacement, this returns the reused id. A device can replace only its own messages in this way.
+ * A device can accidentally give two messages the same id, as when it runs on an outdated copy of its data and reuses a
+ * sequence number. It repairs that by signing each of the two again under a new id. If `entry` is such a re-signed
+ * message, this returns the id that was used twice, and otherwise `undefined`. A device can replace only its own
+ * messages in this way.
  */
 export function forkedIdOf({ author, origin }: Entry): string | undefined {
   return origin?.startsWith(`${author}/`) === true ? partsOfOrigin(origin)[0] : undefined;
 }
 
 /**
- * Whether an edit or a take-back applies to this entry. That is in doubt only after a device's log has forked: one id
- * then names two messages, and the device signs each again as a new entry. The change normally picks one by its hash.
- * Changes written by release 9ff840f have no hash. Such a change applies to both new entries if another device signed
- * it. If the forked device signed it, it applies to neither, since that device signs the change again for the right
- * entry.
+ * Whether an edit or a take-back (the second argument) applies to `entry`. That is in doubt only if a device has
+ * accidentally given two messages the same id, and has repaired this by signing both again under new ids. An edit or a
+ * take-back that names the reused id normally also has a hash, which tells the two messages apart. Release 9ff840f
+ * writes no such hash. Without one, the edit or take-back applies to both messages, unless it comes from the device
+ * that reused the id. Then it applies to neither, since that device signs it again for the right message.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
   if (changes?.id !== forkedIdOf(entry)) return true;

@@ -18,8 +18,9 @@ import { listOf } from './wire.ts';
 import type { MessageCodec } from './wire.ts';
 
 /**
- * If this device has accidentally used sequence numbers twice (a fork of its log), it fetches the messages that other
- * members hold under those numbers. This is the replica name of that anti-entropy request.
+ * The replica name that a device puts into an anti-entropy `want` to repair a fork of its own log. A fork means that
+ * the device has accidentally used some sequence numbers twice. Members answer such a `want` with the messages that
+ * they hold under those numbers.
  */
 export const FORK = 'fork';
 /**
@@ -45,12 +46,16 @@ export interface ForksPort {
   readonly codec: MessageCodec;
   /** Decodes signed entries, and returns those whose signatures and content are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
-  /** Called once a fork is proven. This device must then skip all sequence numbers that members may have seen. */
+  /**
+   * Called when messages from other members prove that this device has used one sequence number for two different
+   * messages (a fork of its log), as happens when it runs on an old copy of its data. The device must then number its
+   * next message above all the sequence numbers that it may have used before.
+   */
   forked(): void;
   append(fields: MessageFields): void;
   /**
-   * Asks the neighbours for the messages that they hold under sequence numbers which this device seems to have used
-   * twice. The request is an anti-entropy `want` for the replica {@link FORK}.
+   * Sends the neighbours an anti-entropy `want` for the messages that they hold under sequence numbers which this
+   * device seems to have used twice. In place of a replica's name, the request carries the reserved name `fork`.
    */
   ask(): void;
 }
@@ -58,18 +63,21 @@ export interface ForksPort {
 export class ForkRepair implements AskedReplica {
   readonly #port: ForksPort;
   /**
-   * The highest sequence number at which a member is known to have another message of this device than the one here.
+   * The highest sequence number at which this device's own log is known to have forked: under that number, another
+   * member stores a different message by this device than this device does. 0 if no fork is known.
    */
   #upTo = 0;
   #isReported = false;
   /**
-   * True if the current event showed a sign of a fork, so that the members' versions of this device's messages must be
-   * fetched at its end.
+   * True if the current event suggests that this device's log has forked: the device has signed two different messages
+   * under one sequence number. At the end of the event, it then asks its neighbours for the conflicting messages.
    */
   #isDue = false;
   /**
-   * True if anti-entropy has just restored an edit or a take-back that this device wrote and then lost. If its target
-   * has since been signed again under a new id, to repair a fork, it must be signed again with that id.
+   * True if, during the current event, anti-entropy has restored an edit or a take-back that this device wrote and then
+   * lost. The message that it refers to may have a new id by now: if this device accidentally uses a sequence number
+   * twice, it signs both messages again under new ids. In that case, the edit or take-back must also be signed again,
+   * to refer to the new id.
    */
   #hasChanges = false;
 
@@ -78,8 +86,10 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * The data by which a neighbour can detect that its log has forked: the sequence number and hash of the neighbour's
-   * last message as this device stores it, and of the message before a break in the neighbour's hash chain.
+   * Returns the sequence numbers and hashes of up to two messages that `peer` wrote, as this device stores them. The
+   * peer compares them with its own log, to detect that it has used a sequence number twice (a fork). One is the peer's
+   * latest message. The other, if this device has found such a mismatch, is a message whose hash differs from the one
+   * that the peer's next message gives for its predecessor.
    */
   tipsOf(peer: PeerId): readonly ForkTip[] {
     const { log, saved } = this.#port;
@@ -108,9 +118,10 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * Detects that this device has used a sequence number twice (a fork of its log). The sign is that a member sends it
-   * one of its own lost messages, whose hash of the previous message does not match the one stored here. Call it with
-   * each message of an anti-entropy delta, once that is stored.
+   * Detects that this device has used a sequence number twice, and so forked its log. That shows when a member sends
+   * back a message that this device once wrote but no longer had: the message contains the hash of its predecessor, and
+   * this device now stores a different message under the predecessor's number. Call it with each message of an
+   * anti-entropy delta, after the message is stored.
    */
   returned(entry: Entry): void {
     const { our, log } = this.#port;
@@ -123,9 +134,10 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * Call it at the end of each event. If the event suggested that this device has used a sequence number twice, it asks
-   * the neighbours for the conflicting messages. It also signs again the edits and take-backs whose targets got new ids
-   * in an earlier repair.
+   * Call this at the end of each event. If the event showed signs that this device has given two messages the same
+   * sequence number (a fork of its log), this asks the neighbours for their versions. A fork is repaired by signing
+   * both messages again under new ids. So if the event restored an edit or a take-back of this device that still names
+   * a message's old id, this also signs that entry again with the new id.
    */
   act(): void {
     if (this.#hasChanges) this.#copyChanges();
@@ -185,9 +197,11 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * Where this device gave two messages the same id, it has signed both again under new ids. This signs its edits and
-   * take-backs of those messages again, too, each with the new id of the message that it was written for.
-   * @param forked entries that are themselves one of two versions with the same sequence number
+   * Repairs edits and take-backs after a fork of this device's log, in which it used one sequence number, and so one
+   * message id, for two messages. Both messages have already been signed again under new ids. This method also signs
+   * the device's edits and take-backs of those messages again, so that each refers to the new id of its message.
+   * @param forked entries whose own sequence number was used twice. An edit or take-back among them is signed again
+   *   even if the id of its message has not changed
    */
   #copyChanges(forked: readonly Entry[] = []): void {
     const copied = new Set(this.#copied);
@@ -209,8 +223,9 @@ export class ForkRepair implements AskedReplica {
   #copy(entry: Entry, changes: MessageFields['changes'] = entry.changes): void {
     // The entry is decoded anew, since the app may have mutated the object in its history.
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
-    // The entry is signed again under a new sequence number, because its own was used twice. If it was erased, it has
-    // no content, so its take-back is signed instead. That records the entry as replaced, so the next repair skips it.
+    // Fork repair signs the entry again under a new sequence number. If the entry was taken back and its content
+    // erased, the new entry is a copy of the take-back instead. In both cases the new entry's `origin` field names the
+    // old entry, so a later repair does not copy it a second time.
     this.#port.append({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
   }
 

@@ -5,7 +5,10 @@ import type { Entry } from './message-log.ts';
 /** Messages of one author under one saved key: a block, or a single message. */
 export interface SavedRun {
   readonly author: PeerId;
-  /** The mean size in bytes of the messages that are saved together under one database key. */
+  /**
+   * The mean size in bytes of these messages, which share one database key. Each of them reports it as its own size, so
+   * that none has to be decoded to be measured.
+   */
   readonly size: number;
   read(author: PeerId, number: number): Entry;
 }

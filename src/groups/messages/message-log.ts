@@ -19,8 +19,9 @@ export interface MessageChange {
   /** The hash of the message that is edited or taken back, or a prefix of that hash. */
   readonly hash?: string;
   /**
-   * Set if the message that is edited or taken back repeats an earlier one under a new id, as after a merge of groups.
-   * It identifies that original, so that the change also applies to its other duplicates. Since group protocol v3.
+   * Set if the message that is edited or taken back is a copy of an earlier message under a new id, as a merge of
+   * groups creates. The value identifies the original message, so that the edit or take-back also applies to every
+   * other copy of it. Since group protocol v3.
    */
   readonly origin?: string;
 }
@@ -101,13 +102,17 @@ export interface Entry extends MessageFields {
   /** The link of the hash chain: the hash of the author's previous message in hex, or "" if the author had none. */
   readonly link: string;
   /**
-   * The signed bytes of the author's previous message, if verification has already shown that this entry's hash link
-   * names them. The field saves hashing them again, and is never stored.
+   * The signed bytes of the author's previous message. Each entry contains the hash of that previous message, and this
+   * field is set only if verification has already found that the hash matches these bytes. It avoids hashing them
+   * again, and is never stored.
    */
   follows?: Uint8Array | undefined;
   /** The message as its author signed it. */
   readonly signed: Uint8Array;
-  /** Set if the content is erased: the take-back that stands in its place. Then `data` is `null`. */
+  /**
+   * Set if the author has taken this message back, and its content has been erased: the entry by which the author took
+   * it back. This message's `data` is then `null`.
+   */
   readonly takeBack?: Entry | undefined;
   /**
    * True if the message's signed header is valid but its content does not match the header, as when the message was
@@ -118,7 +123,10 @@ export interface Entry extends MessageFields {
   readonly size?: number;
   /** True if release 8aa7245 cannot read the message. */
   readonly isExtended?: boolean;
-  /** True if even this release cannot parse the message, which is then only stored and forwarded. */
+  /**
+   * True if the running release of hearsay cannot parse the message. The message is then stored and forwarded, but not
+   * shown to the app.
+   */
   readonly isUnreadable?: boolean;
 }
 
@@ -126,8 +134,9 @@ export interface Entry extends MessageFields {
 type Range = readonly [from: number, to: number];
 
 /**
- * One author's line of a version vector: a member has all messages up to `high`, except for the gaps. Those up to
- * `floor` are pruned.
+ * The part of a version vector that describes one author's log. A member has received all of that author's messages
+ * with sequence numbers up to `high`, except for those in `gaps`. It has pruned the messages numbered up to `floor`,
+ * and so no longer stores them.
  */
 interface Line {
   readonly floor: number;
@@ -157,8 +166,9 @@ export type VersionVector = Readonly<Record<string, readonly number[]>>;
  */
 const MAX_GAPS = 64;
 /**
- * The most gaps in one summary, so that it fits a payload. If an author's gaps do not fit, the summary omits that
- * author's messages from the first such gap on.
+ * The most gaps, over all authors, in the version vector that summarises the message log for anti-entropy. The limit
+ * keeps the vector small enough to send in one message. If some of an author's gaps do not fit, the vector describes
+ * that author's log only up to the first gap that was left out.
  */
 const MAX_SUMMARY_GAPS = 1_024;
 const NOTHING: Line = { floor: 0, high: 0, gaps: [] };
@@ -172,13 +182,16 @@ export class MessageLog {
   bytes = 0;
   #last = 0;
   /**
-   * True if the log has a message that release 8aa7245 cannot read, so that the version vector for nodes of that
-   * release must list such messages as missing.
+   * True if the log has a message that release 8aa7245 cannot read, such as one with a field that was added later.
+   * Anti-entropy then sends nodes of that release a separate version vector, which lists the sequence numbers of such
+   * messages as gaps.
    */
   hasExtended = false;
   /**
-   * How many of an author's messages have arrived with their content missing, as after redaction at a keeper. Until its
-   * take-back arrives, each is a gap in the author's sequence numbers, and is exempt from the limit on gaps.
+   * How many of an author's messages have arrived as a signed header without content, as when a keeper has erased the
+   * content of a taken-back message. Until its take-back arrives, such a message is not stored, and leaves a gap in the
+   * author's sequence numbers. The log normally stops requesting an author's oldest gap once there are more than
+   * `MAX_GAPS`, and this count is added to that limit.
    */
   blanksOf: (author: PeerId) => number = () => 0;
 
@@ -222,7 +235,7 @@ export class MessageLog {
     return this.#lines.get(author)?.entries ?? [];
   }
 
-  /** One author's messages and app entries after a number, by number. */
+  /** One author's messages and app entries with sequence numbers greater than `after`, in ascending order. */
   entriesBy(author: PeerId, after: number = 0): readonly Entry[] {
     const chat = this.#lines.get(author)?.entries ?? [];
     return merged(chat.slice(lowerBound(chat, after + 1)), this.apps.by(author, after));
@@ -238,9 +251,10 @@ export class MessageLog {
   }
 
   /**
-   * Adds an entry.
-   * @param hasRoom if false, an app entry is not stored, and is tracked as missing. Its sequence number still counts as
-   *   received, so that the chat after it can arrive
+   * Adds an entry to the message log.
+   * @param hasRoom whether the storage quotas allow storing an app entry (one that an app wrote, as opposed to a chat
+   *   message). If false, such an entry is not stored, and is tracked as missing. Its sequence number still counts as
+   *   received, so that its author's later chat messages can arrive
    * @returns whether the entry is new, and the membership rules accept it from its author
    */
   add(entry: Entry, hasRoom: boolean = true): boolean {
@@ -293,10 +307,11 @@ export class MessageLog {
   }
 
   /**
-   * Restores an author's saved entries, and decodes as few as it can. Call {@link restoreFloor} first.
-   * @param entries single entries and undecoded storage blocks, sorted by number. The caller guarantees that no entry
-   *   in such a block was invalidated by a removal of the author
-   * @param isApp recognises app entries. Set only for an author who has written some
+   * Loads an author's saved entries into the message log, and decodes as few as it can. First call
+   * {@link restoreFloor}, which sets the sequence number up to which the author's messages were pruned.
+   * @param entries single entries, and blocks of 256 app entries that have not been decoded yet, sorted by sequence
+   *   number. The caller guarantees that no entry in such a block has stopped counting because the author was removed
+   * @param isApp tells whether an entry is an app entry. Pass it only for an author who has written app entries
    */
   restore(
     author: PeerId,
@@ -315,9 +330,10 @@ export class MessageLog {
       const isBlock = 'open' in entry;
       const isChat = !isBlock && isApp?.(entry) !== true;
       const end = isBlock ? number + BLOCK - 1 : number;
-      // Each entry has the sequence number of its author's previous app entry, from which missing app entries are
-      // detected. Reading that field means decoding the entry. That is skipped right after a stored app entry, where
-      // the field can only point to that stored entry.
+      // Each entry has a field `previousApp` with the sequence number of its author's previous app entry. If the log
+      // lacks an entry with that number, an app entry is missing. Collect the entries on which to run this check. The
+      // check has to decode the entry, so skip any entry that directly follows a stored app entry: its `previousApp`
+      // can only name that stored one.
       if (isApp !== undefined && lastApp !== number - 1) links.push(isBlock ? entry.open()[0]! : entry);
       if (isBlock) blocks.push(entry);
       else if (!isChat) apps.push(entry);
@@ -325,9 +341,10 @@ export class MessageLog {
       if (end <= line.high) continue;
       if (number > line.high + 1) {
         gaps.push([line.high + 1, number - 1]);
-        // Lamport timestamps normally rise with sequence numbers. But a device whose data was reset to an older state
-        // skips sequence numbers, and continues with a lower timestamp. So the entry before a gap may have the highest
-        // one.
+        // Keep track of the highest Lamport timestamp in the log. An author's timestamps normally rise with its
+        // sequence numbers, so its last entry would suffice. But a device that was restored from a backup skips
+        // sequence numbers, and may continue with a lower timestamp than it had reached. So the last entry before each
+        // gap is checked, too.
         this.#last = Math.max(this.#last, orderOf(line.entries.at(-1)));
       }
       line.high = end;
@@ -468,10 +485,12 @@ export class MessageLog {
   }
 
   /**
-   * The messages that a member with this summary lacks, oldest first for each author. The result has as many as fit
-   * `maxBytes`, and at least one. If it is cut short, it ends with a whole storage block where that keeps
-   * at least half of the messages, so that the receiver can save them as blocks at once.
-   * @param isLegacy omits the messages that release 8aa7245 cannot read
+   * The messages that another member lacks, oldest first for each author. The result has as many as fit in `maxBytes`,
+   * and at least one. If not all fit, it is shortened further to end with the last entry of a block (256 consecutive
+   * entries of one author), so that the receiver can save whole blocks at once. That step is skipped if it would drop
+   * more than half of the result.
+   * @param theirs that member's version vector
+   * @param isLegacy omits the messages that release 8aa7245 (group protocol v1) cannot read
    */
   missing(theirs: unknown, maxBytes: number, isLegacy: boolean = false): readonly Entry[] {
     const lines = linesOf(theirs);
@@ -479,7 +498,8 @@ export class MessageLog {
     let bytes = 0;
     for (const author of this.#lines.keys()) {
       const line = lines.get(author) ?? NOTHING;
-      // The loop runs over stored messages, never over a range from the peer, which could be huge.
+      // Iterate over the locally stored messages, and test each against the peer's version vector. Iterating over the
+      // sequence numbers that the vector reports as missing would be unsafe, since the peer could report a huge range.
       for (const entry of this.entriesBy(author, Math.min(line.high, ...line.gaps.map(([from]) => from - 1)))) {
         if (has(line, entry.number) || (isLegacy && entry.isExtended === true)) continue;
         bytes += entry.signed.length;
@@ -519,8 +539,9 @@ export class MessageLog {
 }
 
 /**
- * Encodes one author's element of a version vector, with at most `count` gaps. If there are more, the highest sequence
- * number that it reports is the last one before the first omitted gap.
+ * Encodes one author's element of a version vector as a list of sequence numbers: the one up to which the author's
+ * messages were pruned, the highest one known, and then the two ends of each gap. At most `count` gaps are listed. If
+ * there are more, the highest number is lowered to just below the first gap that is left out.
  */
 function summaryOf({ floor, high }: Line, gaps: readonly Range[], count: number): readonly number[] {
   return [floor, (gaps[count]?.[0] ?? high + 1) - 1, ...gaps.slice(0, count).flat()];
@@ -543,12 +564,19 @@ function bytesOf(entry: Entry): number {
   return entry.size ?? entry.signed.length;
 }
 
-/** Whether one author's line of a version vector covers this sequence number: the message is stored, or was pruned. */
+/**
+ * Whether the member that a version vector describes has received an author's message with this sequence number, and so
+ * either stores it or has pruned it. The first argument is the vector's element for that author.
+ */
 function has({ floor, high, gaps }: Line, number: number): boolean {
   return number <= floor || (number <= high && !gaps.some(([from, to]) => from <= number && number <= to));
 }
 
-/** The gaps in one author's sequence numbers, plus the messages that release 8aa7245 cannot read. */
+/**
+ * The ranges of one author's sequence numbers that this device reports as missing to a peer on release 8aa7245 (group
+ * protocol v1). Besides the real gaps, they include the stored messages whose format that release cannot read, since
+ * this device does not send those to such a peer.
+ */
 function gapsForLegacy({ gaps, entries }: StoredLine): readonly Range[] {
   const hidden = entries.flatMap(({ number, isExtended }): Range[] => (isExtended === true ? [[number, number]] : []));
   return joined([...gaps, ...hidden]);

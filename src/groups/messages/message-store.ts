@@ -25,7 +25,7 @@ import { isLinkTo } from '../keys/group-crypto.ts';
 export interface Retention {
   readonly messages: number;
   readonly bytes: number;
-  /** True if this device has no room for any message of others. */
+  /** True if this device has run out of disk quota, and has therefore stopped storing messages from other devices. */
   readonly isFull?: boolean;
 }
 
@@ -44,8 +44,8 @@ interface Stored {
   /** The most bytes that the group may have on disk. */
   readonly maxSavedBytes: number;
   /**
-   * Called after a change of the tombstones: the take-backs that the message log has dropped, and that members go on
-   * replicating.
+   * Called when the set of tombstones has changed. A tombstone is a take-back that the message log has dropped, because
+   * the log was full or the take-back's author was removed. Members go on storing and replicating it outside that log.
    */
   tombstonesChanged(): void;
   /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
@@ -67,7 +67,10 @@ export class MessageStore {
   readonly blocks: Blocks;
   readonly tombstones: Tombstones;
   readonly apps: AppEntryManager;
-  /** The quota for entries of readers, which the app never sees. It is set only in a group with roles. */
+  /**
+   * Limits the storage used by void entries: those written by members with the read-only role, which the app never
+   * sees. It is set only in a group whose protocol version has roles.
+   */
   voids: VoidQuota | undefined;
   /** The entries of the current event that have yet to be reported to the app. */
   #fresh: Entry[] = [];
@@ -145,9 +148,10 @@ export class MessageStore {
    */
   get entries(): readonly Entry[] {
     const all = this.#log.entries;
-    // Entries that this release cannot parse are hidden from the app. Finding them means decoding every entry, which
-    // takes longer than all else in opening a group. So it is skipped if the log has only messages that even release
-    // 8aa7245 can read.
+    // Hide from the app the entries that this release cannot parse, such as those of a newer release. Finding them
+    // means decoding every entry, which would be the slowest step of opening a group. So the filter is skipped if
+    // `hasExtended` is false: every message is then in the original format of group protocol v1 (release 8aa7245),
+    // which this release can parse.
     const entries = this.#log.hasExtended ? all.filter(({ isUnreadable }) => isUnreadable !== true) : all;
     const more = this.tombstones.entries.filter(({ author, number }) => this.#log.get(author, number) === undefined);
     if (more.length === 0) return entries;
@@ -166,9 +170,9 @@ export class MessageStore {
   }
 
   /**
-   * Warns the app that the device has run out of disk quota.
-   * @returns new retention limits: fewer bytes than the log has now or, if too little would be left, no messages of
-   *   others
+   * Warns the app that the device has run out of disk quota, and computes tighter retention limits.
+   * @returns limits that allow 80 % of the message log's current size. If that would be under 64 KiB, the limits
+   *   instead say that this device stores no messages written by others
    */
   shrink(): Retention {
     const bytes = Math.floor(this.#log.bytes * STILL_FITS);
@@ -178,7 +182,10 @@ export class MessageStore {
     return { ...this.#retention, ...(isFull ? { isFull } : { bytes }) };
   }
 
-  /** Whether an entry is acceptable: one without content must carry a take-back by the person who wrote the entry. */
+  /**
+   * Whether a log entry is acceptable with regard to erasure. An entry that has its content always is. An entry whose
+   * content is missing must come with proof that it was deleted: a take-back, signed by the person who wrote the entry.
+   */
   accepts(entry: Entry): boolean {
     return this.#eraser?.accepts(entry) !== false;
   }
@@ -235,7 +242,8 @@ export class MessageStore {
    */
   flush(): void {
     if (this.#eraser?.flush() === true) {
-      // A take-back may be longer than the content that it replaces, so the log may now exceed its retention limit.
+      // An erased message is stored with the take-back entry that deleted it, in place of its content. That entry may
+      // be larger than the content was, so the log may now exceed its retention limit.
       this.#prune();
       this.blocks.join();
     }
@@ -260,8 +268,9 @@ export class MessageStore {
   }
 
   /**
-   * Replaces an entry by its erased form. That is reported as a drop and then a new entry, so that no cache of the
-   * app's view retains the content.
+   * Replaces the entry of a taken-back message by `erased`, a copy without the content. The change is reported as the
+   * removal of the old entry followed by the addition of a new one, so that the content does not survive in any cache
+   * of the messages shown to the app.
    */
   #replace(entry: Entry, erased: Entry): void {
     this.#log.replace(erased);
@@ -290,7 +299,10 @@ export class MessageStore {
     for (const author of floors) this.#save(floorKey(author), this.#log.floor(author));
   }
 
-  /** The message of another device of the same person that this entry edits or takes back. */
+  /**
+   * If this entry edits or takes back a message that its author's user sent from a different device, returns that
+   * message's author and sequence number. Returns `undefined` otherwise, or if that message has already been pruned.
+   */
   #changedBy(entry: Entry): readonly [author: PeerId, number: number] | undefined {
     const { members } = this.#members;
     const [author, digits] = entry.changes?.id.split('/') ?? [];
@@ -301,17 +313,20 @@ export class MessageStore {
   }
 
   /**
-   * Deletes entries that have left the log, and retains the take-backs among them as tombstones.
-   * @param forGood true if they were pruned, and must not come back
+   * Deletes from storage the entries that were dropped from the message log. Take-backs among them are stored
+   * separately, as tombstones, so that members who still have a deleted message can learn of its deletion.
+   * @param forGood true if the entries were pruned to meet a storage limit, and must not be fetched again
    */
   #drop(entries: readonly Entry[], forGood: boolean): void {
     if (entries.length === 0) return;
     this.voids?.changed(entries);
-    // One event can bring more messages than the log holds. The app still gets each of them before it is pruned.
+    // A single event of the group's core can add more messages than the retention limit allows, so some are pruned at
+    // once. Deliver the new messages to the app first, so that it misses none of them.
     if (forGood && entries.some((entry) => this.#fresh.includes(entry))) this.#notifyFresh();
     for (const { author, number } of entries) {
-      // App entries are never pruned. So if the author has any, a storage block cannot be deleted whole along with its
-      // pruned chat messages.
+      // The last argument says that all earlier entries of this author are gone, too, which allows a block of 256
+      // entries to be deleted from disk as a whole. That is never assumed of an author who has written app entries:
+      // they share blocks with chat messages, and are never pruned.
       this.blocks.drop(author, number, forGood && !this.#log.apps.lines.has(author));
       if (forGood) this.#save(floorKey(author), number);
     }

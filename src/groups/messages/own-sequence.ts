@@ -9,13 +9,14 @@ import type { PastMembership } from '../membership/membership-log.ts';
  */
 const MAX_AHEAD_MS: number = 24 * 3_600_000;
 /**
- * The start of 2023, before any group existed. A local clock that shows an earlier time has been reset, so it cannot
- * tell whether a timestamp is too far ahead.
+ * The start of 2023, before any group existed. If the local clock shows an earlier time, it must have been reset. This
+ * device then skips the check that ignores message timestamps which are too far ahead of its clock.
  */
 const FIRST_GROUP_MS = 1_672_531_200_000;
 /**
- * How far a neighbour's version vector may put this device's last sequence number above the one stored here (our
- * choice). A higher number is ignored, and does not make this device skip numbers.
+ * After a restore from a backup, a neighbour's version vector may show that this device has used higher sequence
+ * numbers than it has stored. The device then skips those numbers, so as not to reuse them. If the neighbour's number
+ * is more than this far above the highest stored one, it is ignored (our choice).
  */
 const MAX_LOST = 100_000;
 
@@ -72,9 +73,10 @@ export class OwnSequence {
   }
 
   /**
-   * Skips all sequence numbers below `number`. After a restore from a backup, pass the time in ms, which exceeds the
-   * number of any message signed since that backup.
-   * @returns the number to save
+   * Makes this device number its future messages from `number` or higher. A device that was restored from a backup does
+   * not know which sequence numbers it has used since that backup. It passes the current time in ms as `number`, since
+   * that is larger than any of them.
+   * @returns the lowest sequence number that is now allowed, which the caller saves to disk
    */
   skipTo(number: number): number {
     this.#from = Math.max(this.#from, number);

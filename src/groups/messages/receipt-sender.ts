@@ -1,7 +1,8 @@
 /**
- * Sends delivery receipts once messages are on this device's disk. An author who is a neighbour, and whose release
- * supports it, gets an unsigned Receipt record over the link. For all other authors, a moment later, the core sends its
- * version vector in a `have`, or broadcasts a signed ephemeral message of the kind `got`. I/O adapter.
+ * Sends delivery receipts, which tell the author of a message that it is on this device's disk. An author who is a
+ * neighbour, and whose release supports it, gets an unsigned Receipt record over the link. Receipts for all other
+ * authors are collected briefly. The group's core then sends them together, either as its version vector in an
+ * anti-entropy `have`, or by broadcasting a signed ephemeral message. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -21,8 +22,11 @@ export interface ReceiptSenderPort {
   readonly clock: Clock;
   topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
   /**
-   * The unsigned receipt for an author who is a neighbour: the element of this device's version vector for that author.
-   * It is `undefined` if the author gets no receipt, or has other devices, which need a signed broadcast.
+   * Returns the content of a delivery receipt that goes unsigned over the direct link to `author`. It says which of
+   * that author's messages this device has, in the form that the version vector uses.
+   * @returns `undefined` if no such receipt can be sent, for example because the group is too large for receipts. Also
+   *   if the author's person has other devices in the group: they need the receipt too, so it has to be signed and
+   *   broadcast
    */
   lineFor(author: PeerId): readonly number[] | undefined;
   /**
@@ -33,17 +37,19 @@ export interface ReceiptSenderPort {
 }
 
 /**
- * The delivery receipts to send, by author: the element of this device's version vector for that author. It is
- * `undefined` if an unsigned receipt over a link will not do, as for an author with other devices, which need a signed
- * broadcast.
+ * The delivery receipts to send, by the author of the received messages. Each value is that author's entry in this
+ * device's version vector, which is sent to the author directly, without a signature. The value is `undefined` if such
+ * a direct receipt will not do. For example, if the author has several devices, the receipt must be signed and
+ * broadcast so that all of them get it.
  */
 export type DueReceipts = ReadonlyMap<PeerId, readonly number[] | undefined>;
 
 export class ReceiptSender {
   readonly #port: ReceiptSenderPort;
   /**
-   * Authors who are owed a delivery receipt, and could not be sent an unsigned one over a direct link. They are
-   * collected for a moment, and the core then sends their receipts together.
+   * The authors to whom this device still owes a delivery receipt, because the cheap kind, an unsigned Receipt record
+   * on the link to the author, could not be used or may have been lost. {@link GATHER_MS} after the first author is
+   * added, the group's core confirms the messages of all of them, by anti-entropy or in one signed broadcast.
    */
   readonly #waiting = new Set<PeerId>();
   /** When the last delivery receipt for each neighbour was handed to the group's topic for sending, in ms. */
@@ -76,8 +82,9 @@ export class ReceiptSender {
   }
 
   /**
-   * Notes a lost neighbour. If the last delivery receipt for it is so recent that it may not have left this device, the
-   * group's core is asked to send another.
+   * Call it when a peer is no longer a neighbour. Delivery receipts are buffered briefly before they are sent, so a
+   * recent one for that peer may have been lost with the link. In that case, this asks the group's core to confirm the
+   * peer's messages again, by anti-entropy or a signed broadcast.
    */
   left(peer: PeerId): void {
     const sinceMs = this.#port.clock.now() - (this.#handedMs.get(peer) ?? -Infinity);

@@ -21,10 +21,12 @@ export interface ReceiptsPort extends DirectPort {
 }
 
 /**
- * The unsigned receipt for an author who is a neighbour: the element of this device's version vector for that author.
- * @returns `undefined` if the author has other devices, which need the signed broadcast. Also if this device or the
- *   author is no member, the author speaks only version 1 of anti-entropy, or the group has more than
- *   `MAX_RECEIPT_DEVICES` devices, above which no receipts are sent
+ * Builds the delivery receipt that this device can send unsigned, straight to an author who is its neighbour. The
+ * receipt is that author's element of this device's version vector, which says which of the author's messages it has.
+ * @returns `undefined` if the author's user has other devices in the group. They need the receipt too, so it must be
+ *   signed and broadcast instead. Also `undefined` if this device or the author is not a member, if the author speaks
+ *   only version 1 of anti-entropy, or if the group has more than `MAX_RECEIPT_DEVICES` devices, above which no
+ *   receipts are sent
  */
 export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
   if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;

@@ -1,4 +1,7 @@
-/** Tallies delivery receipts: up to which number each person has the messages of each device of this user. Sans-I/O. */
+/**
+ * Tracks delivery receipts for this user's messages. For each person in the group and each of this user's devices, it
+ * records the sequence number up to which that person has received that device's messages. Sans-I/O.
+ */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isRecord } from '../sync/summaries.ts';
@@ -41,7 +44,8 @@ export function numbersIn(
 export class Receipts {
   readonly #byPerson: Map<PeerId, ReceiptNumbers>;
   /**
-   * The last result of {@link of}. Adjacent messages have usually reached the same people, and then share this array.
+   * The list of people that was last returned as having received a message. Consecutive messages have usually reached
+   * the same people, so if the next lookup finds an equal list, it returns this array again and the messages share it.
    */
   #last: readonly PeerId[] = [];
 

@@ -12,8 +12,9 @@ type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
  */
 export const BLOCK = 256;
 /**
- * The largest block, in bytes. Messages that total more stay under a key each, since their size dominates the cost of
- * reading them (our choice).
+ * The most bytes in a block, which is one database value with 256 consecutive messages of one author (our choice). If
+ * those messages total more, each stays in a database value of its own. Combining them would gain little, since the
+ * time to read large messages depends mostly on their bytes, not on the number of values.
  */
 const MAX_BYTES: number = 256 * 1024;
 /**
@@ -45,18 +46,24 @@ interface Singles {
 
 export class Blocks {
   readonly #port: BlocksPort;
-  /** The messages that are saved under a key each, grouped by the database key of their future block. */
+  /**
+   * Messages are first saved individually, each under its own database key, and later combined into blocks of 256. This
+   * map tracks the messages that are still saved individually, grouped by the database key of the block that will hold
+   * them.
+   */
   readonly #singles = new Map<string, Singles>();
   /**
-   * A one-entry cache for the map of messages that are still saved under a key each, grouped by their future block.
-   * Consecutive messages usually belong to the same block, so this spares building a map key for each.
+   * Messages are saved under a database key each until they can be packed into a block, and are tallied by block until
+   * then. This caches the tally that was updated last. Consecutive messages usually belong to the same block, so the
+   * cache saves a map look-up, and building its key, for each message.
    */
   #last: Singles | undefined;
   readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
   /**
-   * The runs of 256 messages that {@link join} will combine into one database value each, a block. All their messages
-   * are present, still under a key each, and together within the size limit for a block.
+   * The queue of blocks that are ready for {@link join} to build. A block is one database value with 256 consecutive
+   * messages of one author. It is ready once all 256 have arrived, provided that their total size is within the limit
+   * for a block. Until it is built, each message is saved under a database key of its own.
    */
   readonly #whole: Singles[] = [];
 
@@ -69,7 +76,11 @@ export class Blocks {
     return this.#unsaved.size > 0;
   }
 
-  /** Counts a singly saved message towards the block that it will join once all of that block's messages are there. */
+  /**
+   * Records a message that is saved under a database key of its own, by adding it to the count and the total size of
+   * its future block. Once all 256 messages of that block are present, and fit the size limit for a block, they are
+   * queued to be combined into one database value.
+   */
   found(author: PeerId, number: number, bytes: number): void {
     const index = indexOf(number);
     if (this.#last?.index !== index || this.#last.author !== author) {
@@ -144,8 +155,9 @@ export class Blocks {
   }
 
   /**
-   * Saves new bytes for a stored message, as after its erasure. If the message is in a block, all messages of that
-   * block go back to a database key each. Call {@link join} afterwards to combine them again.
+   * Overwrites a message on disk with its current bytes in memory, for example after its content was erased. If it is
+   * stored in a block (256 messages in one database value), the block is split, and each of its messages is saved under
+   * a database key of its own. Call {@link join} afterwards to combine them into a block again.
    */
   replace(author: PeerId, number: number): void {
     const key = blockKey(author, indexOf(number));

@@ -13,16 +13,21 @@ import { listOf } from './wire.ts';
 /** The name of the tombstones' replica in anti-entropy, and the database key under which they are saved. */
 export const TOMBSTONES = 'retractions';
 /**
- * The most tombstones, take-backs retained outside the message log, in one group (our choice). This many add 17 KiB to
- * the summary that anti-entropy sends. Past the limit, the person with the most loses the oldest.
+ * The most tombstones that a device stores for one group (our choice). A tombstone is a take-back that is retained
+ * after the message log has dropped it. This many add 17 KiB to the summary that anti-entropy sends. Past the limit,
+ * the oldest tombstone of the person who has the most tombstones is evicted.
  */
 const MAX_TOMBSTONES = 512;
 /**
- * The largest take-back that is retained outside the message log under group protocol v2, in bytes. A take-back that
+ * Members keep a take-back after the message log has dropped it, since an offline member may still have the deleted
+ * message. This is the largest take-back that they keep in this way under group protocol v2, in bytes. A take-back that
  * hearsay itself writes is half that size.
  */
 const MAX_BYTES = 512;
-/** The largest take-back since group protocol v3, whose hashes are longer, in bytes. */
+/**
+ * The size limit, in bytes, for a signed take-back in group protocol v3. It is higher than the limit in v2, because v3
+ * messages contain longer hashes.
+ */
 export const MAX_TAKE_BACK_BYTES = 1_024;
 
 export interface TombstonesPort {
@@ -40,7 +45,10 @@ export interface TombstonesPort {
 export class Tombstones implements SetReplica {
   readonly isSet = true;
   readonly #port: TombstonesPort;
-  /** The tombstones (take-backs that the message log has dropped), by their short hash. */
+  /**
+   * The tombstones: take-backs that the message log has dropped, and that are retained here instead. Each is keyed by
+   * the first 32 hex digits of its hash.
+   */
   readonly #all: Map<string, Entry>;
 
   constructor(port: TombstonesPort, saved: readonly Entry[]) {
@@ -53,8 +61,9 @@ export class Tombstones implements SetReplica {
   }
 
   /**
-   * Retains the take-backs among these entries outside the message log, as tombstones.
-   * @returns the retained ones, without any that the limit on tombstones has evicted again at once
+   * Saves the take-backs among these entries in a set of limited size outside the message log, so that they still
+   * replicate after the log has dropped them.
+   * @returns the take-backs that were saved, except any that were evicted at once because the set was full
    */
   retain(entries: readonly Entry[]): readonly Entry[] {
     const kept = entries.filter(({ changes, signed }) => changes?.isTakenBack === true && fits(signed));

@@ -57,7 +57,10 @@ interface Position {
 
 /** The format of stored messages in one version of the group protocol. */
 export interface MessageCodec {
-  /** Reads a message that was verified before. */
+  /**
+   * Decodes a signed message into a log entry without checking its signature, so use it only on bytes whose signature
+   * has already been verified. Returns `undefined` if they are malformed.
+   */
   entryOf(signed: Uint8Array): Entry | undefined;
   /**
    * Reads the messages that their authors signed, and leaves out all others.
@@ -133,16 +136,18 @@ export function entryIn(
 }
 
 /**
- * The sort key of a signed Lamport counter. A member could sign a huge counter to make its message sort last for ever.
- * So counters are capped, and messages at the cap sort by their time.
+ * Computes a message's sort key from the Lamport timestamp `count` that its author has signed. A member could sign a
+ * huge timestamp to make its message sort last for ever. So timestamps are capped at 2^42, and messages that reach the
+ * cap are ordered among themselves by their wall-clock time `at`.
  */
 function orderOf(count: unknown, at: number): number {
   return isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
 }
 
 /**
- * Gives a new message of group protocol v2 or v3 the sort key that its receivers will compute: its Lamport timestamp
- * or, if that has reached the cap, the cap plus its wall-clock time.
+ * Gives a new message of group protocol v2 or v3 the sort key that its receivers will compute. That is normally its
+ * Lamport timestamp. Timestamps are capped at 2^42, so that a member cannot make a message sort last for ever by
+ * signing a huge one. From that limit on, the sort key is 2^42 plus the message's wall-clock time.
  */
 export function capped(position: Position): Position {
   return { ...position, order: orderOf(position.order, position.at) };
@@ -174,9 +179,9 @@ export function ownEntry(position: Position, said: MessageFields, link: Uint8Arr
 }
 
 /**
- * Converts an edit or a take-back to the form of group protocol v2. That form has only a prefix of the changed
- * message's hash. It also lacks the field `origin`, which identifies the original if the changed message repeats an
- * earlier one under a new id.
+ * Converts an edit or a take-back to the format of group protocol v2, which says less about the message being edited or
+ * taken back. The hash of that message is cut to a prefix, and the field `origin` is dropped. In v3, `origin`
+ * identifies the original if that message is a copy under a new id, as after a merge of groups.
  */
 function withShortChange(fields: MessageFields): MessageFields {
   if (fields.changes === undefined) return fields;

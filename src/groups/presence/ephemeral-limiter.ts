@@ -9,8 +9,9 @@ import { TokenBucket } from '../../base/util/token-bucket.ts';
 export const BURST = 200;
 const PER_SECOND = 50;
 /**
- * How far an ephemeral message's number, which is a timestamp, may be behind its author's highest, in ms: the delays of
- * two paths in a group differ by less.
+ * The allowance for ephemeral messages that arrive out of order, in ms. Each is numbered with a timestamp of its
+ * author. A message that is more than this much older than the newest one received from that author is refused as a
+ * possible replay. Messages that take different routes through a group are reordered by less than this.
  */
 const LATE_MS = 5_000;
 /**
@@ -19,8 +20,8 @@ const LATE_MS = 5_000;
  */
 const NOW_MS = 60_000;
 /**
- * A message whose number, a timestamp, is this far behind the local clock is stale, in ms: twice the clock skew that
- * neighbours may have.
+ * An ephemeral message is rejected if its timestamp is more than this many ms behind the local clock. The limit is
+ * twice the clock skew that is tolerated between neighbours.
  */
 const OLD_MS: number = 48 * 3_600_000;
 /** The most devices that are tracked: more than a group has. */
@@ -33,8 +34,8 @@ interface Share {
    */
   highest: number;
   /**
-   * `first` and `last` are the first and the highest number (a timestamp) among the device's ephemeral messages since
-   * its clock was last set back.
+   * `first` is the timestamp of the first ephemeral message that was accepted from the sending device, and `last` is
+   * the highest timestamp accepted since. Both start over when a message shows that the device's clock was set back.
    */
   first: number;
   last: number;
@@ -72,9 +73,10 @@ export class EphemeralLimiter {
 
 function isInTurn(number: number, { highest, last }: Share, nowMs: number): boolean {
   if (number < last - LATE_MS) return false;
-  // Ephemeral messages are numbered by their author's clock. If that clock was set back (`last` is below `highest`),
-  // messages from before the correction have higher numbers than new ones, so a replay would look fresh. In that case a
-  // number is accepted only if it is near the local clock, or above all numbers seen so far.
+  // An ephemeral message's number is a timestamp from its author's clock. `highest` is the highest number ever accepted
+  // from this author, and `last` the highest since that clock was last set back. If they differ, messages from before
+  // the clock was set back have higher numbers than new ones, so an attacker could replay them as fresh. In that case a
+  // number is accepted only if it is close to this device's current time, or above `highest`.
   return last === highest || number > highest || isNow(number, nowMs);
 }
 

@@ -19,17 +19,18 @@ export class EphemeralSequenceNumbers {
   #last = 0;
   #saved: number;
   /**
-   * The offset of the message numbers, which are timestamps, from the clock, in ms. It is 0 unless the clock was set
-   * back.
+   * Ephemeral messages are numbered by the time in ms, and their numbers must keep rising. If the clock is set back,
+   * this offset is added to its time so that they still do. Otherwise the offset is 0.
    */
   #aheadMs = 0;
 
   /** @param saved the number, a timestamp, that was last saved for this device's ephemeral messages */
   constructor(saved: number = 0, nowMs: number = saved) {
     this.#saved = saved;
-    // Ephemeral messages are numbered by the clock, which was set back since the node last ran. Members refuse lower
-    // numbers than they have seen, so numbering resumes at `saved + SAVE_EVERY_MS`, which exceeds all numbers used
-    // before.
+    // Ephemeral messages use the current time as their sequence number, and members refuse a number lower than one that
+    // they have seen. If the clock is behind the last saved number, it was set back since the node last ran. A number
+    // is saved once every `SAVE_EVERY_MS`, so resuming that far above the saved one skips all numbers that were already
+    // used.
     if (nowMs < saved) this.#last = saved + SAVE_EVERY_MS;
   }
 
@@ -40,8 +41,9 @@ export class EphemeralSequenceNumbers {
   }
 
   /**
-   * The last message number if it is due to be saved, which is at most once in {@link SAVE_EVERY_MS}, and otherwise
-   * `undefined`. The getter assumes that the caller saves it.
+   * The sequence number of this device's last ephemeral message if it is due to be saved to disk, and otherwise
+   * `undefined`. These numbers are timestamps, and one is due once it is {@link SAVE_EVERY_MS} ahead of the number last
+   * saved. The getter marks the number that it returns as saved, so the caller must save it.
    */
   get toSave(): number | undefined {
     if (this.#last < this.#saved + SAVE_EVERY_MS) return undefined;

@@ -27,8 +27,8 @@ const SOMEBODY = 'somebody';
 /** An upper bound on the bytes that signing and encrypting add to a message. */
 const ENVELOPE_BYTES = 256;
 /**
- * The replica name in the unsolicited anti-entropy `give` by which a device that comes online gets the last heartbeats
- * of all others.
+ * When a device comes online, a neighbour sends it the last heartbeats of the other online devices, in an anti-entropy
+ * `give` message. A `give` normally names the replica that it updates. This one has this reserved name instead.
  */
 export const HEARTBEATS = 'signs';
 
@@ -150,16 +150,17 @@ export class EphemeralMessages {
    */
   #isWelcome({ author, number }: EphemeralMessage, nowMs: number): boolean {
     const { members } = this.#port;
-    // The clocks of unknown authors differ, so the timestamps that number their messages cannot be compared, and only
-    // the rate is limited.
+    // Authors that this device does not know as current or former members share a single entry in the rate limiter.
+    // Their messages' timestamps come from different clocks and cannot be compared with each other, so the check for
+    // replayed messages is bypassed by passing the local time. Only the rate limit applies.
     if (!members.members.has(author)) return this.#limiter.admits(SOMEBODY, nowMs, nowMs);
     return members.isIn(author) && this.#limiter.admits(author, number, nowMs);
   }
 
   /**
-   * Applies a member's heartbeat.
-   * @returns the id of the neighbour from which the heartbeat's author requests everybody's last heartbeats, if it has
-   *   just come online
+   * Processes a member's heartbeat. A device that has just come online names one of its neighbours in its heartbeat,
+   * and that neighbour is to send it the latest heartbeat of every online device.
+   * @returns the peer id of that neighbour, if the heartbeat names one
    */
   #receiveHeartbeat(ephemeral: EphemeralMessage, nowMs: number): unknown {
     const { version, statements, teller } = this.heartbeats.receive(ephemeral, nowMs);

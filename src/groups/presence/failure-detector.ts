@@ -50,15 +50,24 @@ const MAX_ANSWERS = 8;
 /** The most devices that are tracked: more than a group has. */
 const MAX_DEVICES = 1_024;
 
-/** The scheduling fields of this device's next heartbeat. */
+/**
+ * The failure detector's decisions about this device's next heartbeat: the deadline that it announces for the heartbeat
+ * after it, the overdue devices that it asks to answer, and whether it has to be flooded.
+ */
 export interface HeartbeatPlan {
-  /** The announced deadline of the heartbeat after this one, in ms from now. */
+  /**
+   * The time within which this device promises to send its following heartbeat, in ms. The heartbeat that is being
+   * planned carries this value, so that other members know when the following one is overdue.
+   */
   readonly nextMs: number;
   /**
    * Devices whose heartbeats are overdue. This device's heartbeat names them, and each that is online answers with one.
    */
   readonly asks: readonly PeerId[];
-  /** True if this device does not know which devices are online. */
+  /**
+   * True if this device has yet to learn which devices are online: it has just come online, or so many heartbeats are
+   * overdue that it was probably offline itself.
+   */
   readonly isNew: boolean;
   /**
    * True if the heartbeat is sent only because it is due. Losing such a heartbeat is harmless, since a device that
@@ -72,8 +81,8 @@ interface LastHeartbeat {
   atMs: number;
   readonly status: unknown;
   /**
-   * The time until the device's next heartbeat, as this one announced it, in ms. `undefined` for a device of release
-   * 8aa7245, which announces none.
+   * The time until the device's next heartbeat, in ms, as announced in its last heartbeat. `undefined` if the device
+   * runs release 8aa7245, whose heartbeats do not announce it.
    */
   readonly nextMs: number | undefined;
   /** The time from which the device's next heartbeat is overdue, in ms. */
@@ -92,7 +101,10 @@ export class FailureDetector {
   /** When this device sent its last heartbeat, and the interval that it announced, in ms. */
   #sentMs: number | undefined;
   #nextMs: number = HEARTBEAT_MS;
-  /** True if a member has missed this device's heartbeat and asked for one, which the next heartbeat answers. */
+  /**
+   * True if a member has asked this device for a heartbeat, because the regular one did not reach it in time, and this
+   * device has not sent one since.
+   */
   #isAsked = false;
   #wasRoutine = false;
   /**
@@ -109,8 +121,8 @@ export class FailureDetector {
   receive(device: PeerId, data: unknown, nowMs: number): boolean {
     const wasAway = !this.isOnline(device, nowMs);
     const { nextMs } = this.came(device, data, nowMs);
-    // A device of release 8aa7245 that comes online cannot ask a neighbour who else is online. So in a small group,
-    // every device answers its first heartbeat with a heartbeat of its own.
+    // A device of release 8aa7245 cannot ask a neighbour who else is online. So when such a device comes online in a
+    // small group, every other device answers its first heartbeat with a heartbeat, to show that it is online, too.
     const isWaiting = wasAway && nextMs === undefined && this.#heartbeats.size <= MAX_ANSWERS;
     const { asks } = fieldsOf(data);
     if (!Array.isArray(asks)) return isWaiting;
@@ -250,8 +262,8 @@ export class FailureDetector {
     const backMs = this.#nowMs - nowMs;
     this.#nowMs = nowMs;
     if (backMs <= 0) return;
-    // If the clock was set back by more than timer jitter, the elapsed time is unknown, so a heartbeat is due at once,
-    // and all devices count as late.
+    // If the clock was set back by more than timer jitter can explain, the elapsed time is unknown. Then this device
+    // sends a heartbeat at once, and treats the heartbeat of every other device as overdue.
     const isJump = backMs > JITTER_MS;
     this.#sentMs = isJump || this.#sentMs === undefined ? undefined : this.#sentMs - backMs;
     for (const heartbeat of this.#heartbeats.values()) {
@@ -267,7 +279,7 @@ export function fieldsOf(data: unknown): Readonly<Record<string, unknown>> {
   return (data ?? {}) as Readonly<Record<string, unknown>>;
 }
 
-/** Whether a heartbeat is its device's first after a time without neighbours. */
+/** Whether a heartbeat says that its sender has just come online, after a restart or after losing all its links. */
 export function isArrival(data: unknown): boolean {
   return typeof data === 'object' && data !== null && 'teller' in data;
 }

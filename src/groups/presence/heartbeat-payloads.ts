@@ -1,8 +1,12 @@
 /**
- * Builds and reads the content of heartbeats: a device's status, the number of its last message, and the version of
- * anti-entropy that it speaks. Heartbeats reach all online members, also through nodes of release 8aa7245, so they
- * carry the membership statements that those nodes do not forward. A device that comes online gets everybody's last
- * heartbeat from one neighbour. Sans-I/O.
+ * Builds and reads the content of heartbeats: the user's status, the sequence number of the device's last message, and
+ * the version of anti-entropy that the device speaks. Sans-I/O.
+ *
+ * Nodes of release 8aa7245 (group protocol v1) do not forward membership statements that they cannot parse, but they do
+ * forward heartbeats. So in a v1 group, a device also puts its newest such statements in its heartbeats, which reach
+ * all online members.
+ *
+ * A device that comes online asks one neighbour for the latest heartbeat of every online device.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
@@ -25,7 +29,10 @@ const MAX_STATEMENTS = 4;
  * rate is limited because merging a statement takes as much work as adding a member.
  */
 const STATEMENTS_EVERY_MS = 5_000;
-/** The most heartbeats that are retained: as many as a group has devices. */
+/**
+ * The most devices whose latest heartbeat is retained, to pass on to a device that comes online. It equals the maximum
+ * number of devices in a group of protocol v1 or v2.
+ */
 const MAX_HEARTBEATS = 256;
 
 interface StoredHeartbeat {
@@ -44,9 +51,10 @@ export class HeartbeatPayloads {
    */
   readonly #claims = new Map<PeerId, number>();
   /**
-   * When the membership statements in each member's heartbeats were last accepted, in ms. The map also reveals a
-   * member's first heartbeat, after which this device's next heartbeat repeats its own statements, in case that member
-   * has missed them.
+   * For each member, when this device last accepted membership statements from one of its heartbeats, in ms, or 0 if it
+   * never has. A member is absent from the map until its first heartbeat arrives. This device then repeats its own
+   * newest membership statements (only in group protocol v1) in its next heartbeat, in case that member has missed
+   * them.
    */
   readonly #statementsTakenMs = new Map<PeerId, number>();
   /**
@@ -101,10 +109,11 @@ export class HeartbeatPayloads {
   }
 
   /**
-   * Notes a member's heartbeat.
-   * @returns the member's version of anti-entropy, the membership statements in the heartbeat (at most every few
-   *   seconds), and `teller`. A member that has just come online names one of its neighbours there, which is to send it
-   *   the last heartbeats of all online devices
+   * Records a member's heartbeat.
+   * @returns three fields of the heartbeat. `version` is the version of anti-entropy that the member speaks.
+   *   `statements` are the membership statements that the heartbeat carries, or none if statements from this member
+   *   were accepted within the last few seconds. `teller` is set if the member has just come online: it is the id of
+   *   the neighbour that the member asks for the latest heartbeats of all online devices
    */
   receive(
     heartbeat: EphemeralMessage,
@@ -154,7 +163,10 @@ export class HeartbeatPayloads {
     });
   }
 
-  /** Whether a heartbeat since the last tick has named a message that this device lacks. */
+  /**
+   * Returns whether the heartbeats received since the last tick show that this device is missing messages. Each
+   * heartbeat states the sequence number of its sender's newest message.
+   */
   tick(): boolean {
     const claims = [...this.#claims];
     this.#claims.clear();

@@ -42,7 +42,7 @@ export class PeopleList {
   /**
    * Rebuilds the set of online devices.
    * @param but a device that has just restarted or reconnected. It is listed as offline until the next call, so that
-   *   shared documents reset its text cursors
+   *   collaborative (Yjs) documents discard the editor cursor positions that the device had shared before
    */
   listOnline({ our, nowMs, presence, hasNeighbours }: PresenceSnapshot, but?: PeerId): void {
     const devices = this.people$.value.flatMap((person) => person.devices);

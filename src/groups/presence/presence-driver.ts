@@ -1,7 +1,7 @@
 /**
- * Presence, for a group's handle: sends this device's heartbeats with its user's status, reads those of others, and
- * keeps the app's lists of people and online devices current. `failure-detector.ts` decides when, and who counts as
- * online.
+ * Presence, for a group's handle: sends this device's heartbeats with its user's status, reads the heartbeats of other
+ * devices, and keeps the app's lists of people and online devices current. `failure-detector.ts` decides when to send a
+ * heartbeat, and which devices count as online.
  */
 import { firstValueFrom } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -16,9 +16,10 @@ import type { MemberAndSyncState } from '../api/member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire.ts';
 
 /**
- * The kinds of ephemeral messages that affect presence. A device broadcasts `here` and `gone` itself. `hello` stands
- * for the user's status in a neighbour's anti-entropy `hello`, and `told` for a heartbeat that a neighbour has passed
- * on.
+ * The kinds of ephemeral messages that affect which devices are shown as online. A device broadcasts `here` as its
+ * heartbeat, and `gone` when it goes offline. The other two kinds are created locally, by the receiver. `hello` carries
+ * the user status that a neighbour included in its anti-entropy `hello`. `told` is another device's last heartbeat,
+ * which a neighbour forwarded when this device came online.
  */
 export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
 
@@ -63,7 +64,9 @@ export class PresenceDriver {
   }
 
   /**
-   * Notes a heartbeat, a neighbour's `hello`, or a notice that a device goes offline: one of {@link PRESENCE_KINDS}.
+   * Updates which devices are online, and their users' statuses, from one message. The message is a heartbeat (received
+   * from its author, or passed on by a neighbour), the status in a neighbour's anti-entropy `hello`, or a device's
+   * notice that it is going offline.
    */
   receive({ author, kind, data }: EphemeralMessage, nowMs: number): void {
     const { presence } = this;

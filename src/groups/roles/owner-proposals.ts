@@ -24,8 +24,9 @@ export const openProposalsOf: (members: MembershipLog) => readonly OpenProposal[
 });
 
 /**
- * The proposals of a new owner that the user could still accept, one for each proposed owner. Of several for one person
- * it is the last, which is also the one that the user accepts by choosing that person.
+ * Lists the proposals of a new owner that the user could still accept, one for each proposed person. If several
+ * statements propose the same person, only the last of them is listed. That is the statement which the user accepts by
+ * choosing this person.
  */
 export const proposalsOf: (members: MembershipLog) => readonly Proposal[] = memoizedPerState((members) => {
   const pairs = openProposalsOf(members).map(({ statement: _id, ...proposal }) => [proposal.person, proposal] as const);

@@ -62,7 +62,11 @@ export class RoleCalls {
     await this.#command((roles) => roles.follow(id));
   }
 
-  /** Catches up, signs a succession, and warns if offline members may have seen changes that it undoes. */
+  /**
+   * Changes the group's owner: fetches the latest statements from online members, and then signs a succession. A
+   * succession lists all admins and the invite policy, so it undoes changes of roles that this device has not received.
+   * If offline members may know of such changes, the call fails or, with `options.now`, goes ahead and warns the app.
+   */
   async #changeOwner(
     options: { readonly now?: boolean } | undefined,
     isTakeover: boolean,
@@ -81,8 +85,9 @@ export class RoleCalls {
   }
 
   /**
-   * Fetches the latest data from online members before a change of roles. A statement that takes a right from a person
-   * keeps valid only those of the person's invites and removals that its signer has seen.
+   * Fetches the latest statements from online members before the role of the person `id` is changed. If that person
+   * loses the right to invite or to remove members, their earlier invites and removals stay valid only if this device
+   * has received them when it signs the change.
    */
   async #catchUp(id: PeerId): Promise<void> {
     await (await this.#group.departures()).unheard(() => this.#devicesOf(id), true);
@@ -93,9 +98,10 @@ export class RoleCalls {
   }
 
   /**
-   * Catches up on a person's messages, since a restriction voids those that this device has not seen.
-   * @param isUrgent if true, members who are offline cause only a warning, and the restriction goes ahead without the
-   *   messages that they may have
+   * Fetches a person's latest messages from the online members, before this device makes that person a reader. That
+   * change of role invalidates every message of the person that this device has not received.
+   * @param isUrgent decides what happens if offline members may have more of the person's messages. If true, the app
+   *   gets a warning and the change of role goes ahead. If false, this method throws
    */
   async #catchUpOn(id: PeerId, isUrgent: boolean): Promise<void> {
     const group = this.#group;

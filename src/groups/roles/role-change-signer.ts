@@ -14,8 +14,8 @@ import { openProposalsOf } from './owner-proposals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
 /**
- * The error code and message for each reason why a change of roles can be refused, apart from the reasons that it
- * shares with other calls. `$` stands for the group's name.
+ * Maps each reason for refusing a change of roles to the error code and message that the app gets. General reasons,
+ * such as `not-a-member`, are in `api/refusal-errors.ts`. In a message, `$` is replaced with the group's name.
  */
 export const CHANGE_REFUSALS: Refusals = {
   'owner-only': [
@@ -90,8 +90,8 @@ export class RoleChangeSigner {
     const { members, membership } = this.#core.port;
     if (!this.#expectRole()) return;
     const proposal = openProposalsOf(members).findLast(({ person }) => person === id);
-    // A missing proposal is no error if that person is the owner already: another device of the user may have accepted
-    // the proposal a moment ago.
+    // The user wants to accept the proposal that makes the person `id` the group's owner. If no such proposal is open,
+    // but that person is the owner already, this is not an error: another device of the user may have just accepted it.
     if (proposal === undefined)
       return void this.#core.expect(this.#person(id)?.role === 'owner' ? undefined : 'no-proposal');
     this.#roles.follow(proposal.statement);
@@ -101,8 +101,8 @@ export class RoleChangeSigner {
   }
 
   /**
-   * Checks that the local user may make that person the owner when leaving. If not, the app's call fails and has no
-   * effect.
+   * Checks that the local user, who is leaving the group, may hand its ownership to the person with this id. If not,
+   * the app's call to leave fails and has no effect.
    */
   expectSuccessor(id: PeerId): void {
     if (this.expectToSet(id, 'owner'))

@@ -1,6 +1,7 @@
 /**
- * The part of a group's core that enforces roles (docs/guides/roles.md). It reports changes of roles, and keeps
- * readers from writing. `role-change-signer.ts` builds this device's own changes on it.
+ * The part of a group's core that enforces roles (docs/guides/roles.md). It reports changes of roles to the app, and
+ * keeps readers from writing. When the local user changes a role, `role-change-signer.ts` signs the statements, and
+ * publishes them through the class in this file.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog, MessageFields } from '../messages/message-log.ts';
@@ -31,7 +32,10 @@ export class RoleEnforcement {
   readonly voids: VoidEntryFilter;
   readonly port: CoreRolesPort;
   readonly #roles: Roles;
-  /** The members and proposals as of the core's last event, with which {@link review} compares the current ones. */
+  /**
+   * A snapshot of the group's members, their roles and the proposals for a new owner, taken at the last call of
+   * {@link review}. The next call compares it with the current state, to find the changes to report to the app.
+   */
   #state: RoleState;
   #lastOwner: PeerId | undefined;
 
@@ -45,15 +49,17 @@ export class RoleEnforcement {
   }
 
   /**
-   * Reports changes of roles to the app, and signs the statements that they make necessary, such as a profile that
-   * names a new owner. Call it in each event of the core, after every step that may change the members.
+   * Reports changes of roles to the app, and signs the statements that those changes call for. For example, after a
+   * change of owner this device signs a new profile, which records the owner that it has accepted. Call it in each
+   * event that the group's core handles, after every step that may change the members.
    */
   review(): void {
     const { event, members, membership } = this.port;
     const before = this.#state;
     if (before.grants === members.grants) return;
-    // Record a new owner in this device's profile at once. Otherwise, after a restart, a conflicting succession that
-    // arrived meanwhile could replace the one that this device has accepted.
+    // If the group has a new owner, sign a profile statement at once that records which owner this device has accepted.
+    // Otherwise a competing succession statement, which names a different owner and arrives later, could prevail after
+    // a restart.
     if (membership.isIn && this.#owner !== this.#lastOwner) membership.introduce();
     if (membership.isIn) this.releaseOfficer();
     [this.#state, this.#lastOwner] = [stateOf(members), this.#owner];
@@ -80,8 +86,9 @@ export class RoleEnforcement {
   }
 
   /**
-   * Ends a restriction of the local user if that user is the owner or an admin. Such a user can have one if it was
-   * signed concurrently with the promotion, or if the user became the owner by a proposal while still a reader.
+   * If the local user is the owner or an admin, but a restriction (the statement that makes a person a reader) still
+   * keeps them from writing, this lifts the restriction. That can happen if the user was restricted and promoted
+   * concurrently, or became the owner by a proposal while still a reader.
    */
   releaseOfficer(): void {
     const { our, members, log } = this.port;

@@ -37,9 +37,10 @@ function eventsOf({ person, by, isRival }: OpenProposal): readonly GroupEvent[] 
 }
 
 /**
- * People with a device that is a member again because its removal stopped counting. This omits devices that get no keys
- * or messages even so, because a concurrent change undid their removal and that removal is to be repeated.
- * `membership-writer.ts` reports those.
+ * Returns the people with a device that was removed in `before` and is a member again in `now`, because the membership
+ * rules no longer accept its removal. It omits suspended devices: those that are formally members again, but get no
+ * keys or messages while they wait for another member to sign the removal anew. `membership-writer.ts` reports those to
+ * the app.
  */
 function returned(before: RoleState, now: RoleState): readonly PeerId[] {
   const ended = new Set(before.grants.flatMap(({ id, isOpen }) => (isOpen ? [] : id)));

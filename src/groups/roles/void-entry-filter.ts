@@ -15,7 +15,11 @@ import type { VoidRanges } from './void-ranges.ts';
 export class VoidEntryFilter {
   readonly #members: MembershipLog;
   readonly #log: MessageLog;
-  /** The ranges of void sequence numbers as of the core's last event, which the app's view of the messages reflects. */
+  /**
+   * For each device, the ranges of sequence numbers whose entries are hidden from the app because their author had the
+   * read-only role `reader`. This is the state at the last call of {@link filter}. The next call compares it with the
+   * current state, to find entries to hide or to show again.
+   */
   #voids: VoidRanges;
 
   constructor(members: MembershipLog, log: MessageLog) {

@@ -1,6 +1,8 @@
 /**
- * Bounds the storage of void entries, so that a reader with a modified client displaces nobody's history and uses up no
- * app's quota. Some void entries are stored, since a restriction can stop counting. Sans-I/O.
+ * Bounds the storage of void entries, those written by members with the read-only role, so that such a member cannot
+ * use a modified client to displace other people's history or use up an app's quota. Some void entries are still
+ * stored: the statement that made their author read-only may later turn out to be invalid, which makes the entries
+ * valid. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
@@ -19,8 +21,9 @@ export const MAX_VOID_MESSAGES = 1_024;
 /** The most bytes of void messages, and separately of void app entries (our choice). */
 export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
 /**
- * Besides their fixed limit, void entries may take at most this fraction of the byte limit for ordinary entries. A
- * device that runs out of disk space lowers the latter limit, and so drops void entries, too.
+ * Stored void entries (those written by members who may only read) may take at most this fraction of the retention
+ * limit in bytes for ordinary entries, and never more than `MAX_VOID_BYTES`. A device that runs out of disk space
+ * lowers that retention limit, and so drops void entries, too.
  */
 const VOID_SHARE = 1 / 8;
 
@@ -31,7 +34,10 @@ interface Size {
 
 interface Tally {
   readonly voids: VoidRanges;
-  /** The void messages, sorted by number within each author. */
+  /**
+   * The stored chat messages that are void because a reader wrote them. Each author's messages are sorted by sequence
+   * number.
+   */
   readonly chat: readonly Entry[];
   readonly size: Size;
   readonly appBytes: number;
@@ -64,8 +70,10 @@ export class VoidQuota {
   }
 
   /**
-   * Drops the oldest void messages of the person who has most, until the rest fit. The message log can only drop a
-   * prefix of an author's entries, so that device's earlier messages go with them.
+   * Enforces the limits on the count and size of void messages, those written by members who may only read. Until the
+   * limits are met, it drops the oldest void messages of the person who has the most. The message log can only drop a
+   * prefix of one device's entries, so dropping a void message also drops all earlier messages of the device that wrote
+   * it.
    * @returns the dropped entries
    */
   prune(keep: Size): readonly Entry[] {
@@ -99,9 +107,10 @@ export class VoidQuota {
   }
 
   /**
-   * Whether a missing entry (a hole) in an author's message log is void, so that apps do not treat it as lost data.
-   * @param hole the entry's sequence number. 0 is a placeholder for the missing entries of an author who has too many
-   *   to track each
+   * Whether an entry that is missing from an author's log would be void, because the author was a reader when writing
+   * it. Apps then do not treat it as lost data.
+   * @param hole the missing entry's sequence number. If an author has too many missing entries to track each, 0 stands
+   *   for the untracked ones, and the result is true if any part of that author's log is void
    */
   excuses(author: PeerId, hole: number): boolean {
     const voids = voidRangesOf(this.#members);
@@ -127,8 +136,9 @@ export class VoidQuota {
   }
 
   /**
-   * The id of the message that a reader's take-back names, if that message is the reader's own and not void. The first
-   * take-back of each such message is exempt from the limit on stored void messages.
+   * If `entry` takes back a message that the same person wrote while allowed to write, returns that message's id. A
+   * person with the reader role may still delete such messages. So the first take-back of each is not counted towards
+   * the storage limit for void entries, which applies to the other messages that readers write.
    */
   #takenBackBy(entry: Entry, voids: VoidRanges): string | undefined {
     if (entry.changes?.isTakenBack !== true || bytesOf([entry]) > MAX_TAKE_BACK_BYTES) return undefined;

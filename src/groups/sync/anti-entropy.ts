@@ -60,17 +60,26 @@ export interface SetReplica extends Replica {
   readonly isSet: true;
 }
 
-/** A replica with data that release 8aa7245 cannot read. */
+/**
+ * A replica that may contain data in a format that group protocol v1 (release 8aa7245) cannot read. Anti-entropy hides
+ * such data from neighbours that run that release.
+ */
 export interface VersionedReplica extends Replica {
-  /** A view without the data that release 8aa7245 cannot read. `undefined` if there are none now. */
+  /**
+   * Returns a view of this replica without the data that release 8aa7245 cannot read, for syncing with nodes of that
+   * release. Returns `undefined` if the replica currently has no such data.
+   */
   forLegacy(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
 /** A replica whose deltas may be truncated to a size, and whose summary may omit data that it has pruned. */
 export interface PartialReplica extends Replica {
   /**
-   * Predicts the summary of a member that has the summary `theirs`, once it has merged this replica's delta for it, cut
-   * at `maxBytes`. `undefined` if the whole delta fits.
+   * Predicts what another member's summary of this replica will be after it has merged a truncated delta from this
+   * device.
+   * @param theirs that member's current summary, from which the delta is computed
+   * @param maxBytes the size at which the delta is truncated
+   * @returns `undefined` if the whole delta fits in `maxBytes`
    */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;
   /** Whether a member with this summary has, or had before it pruned, anything that this replica lacks. */
@@ -78,8 +87,9 @@ export interface PartialReplica extends Replica {
 }
 
 /**
- * A replica that announces no summary, and so is never fetched automatically. It is fetched only when the group asks
- * for it with {@link AntiEntropy.missed}. The result of `request` then takes the summary's place in the `want`.
+ * A replica for which members advertise no summary of their state, so anti-entropy never fetches it automatically. It
+ * is fetched only when the group calls {@link AntiEntropy.missed}. A `want` normally carries the requester's summary of
+ * the replica; for this kind, it carries the value that the replica's `request` method returns.
  */
 export interface AskedReplica extends Replica {
   request(): unknown;
@@ -103,7 +113,10 @@ export type SyncMessage =
    * name it asks for all summaries instead, and `summary` carries the sender's version of anti-entropy.
    */
   | { readonly type: 'want'; readonly name: string; readonly summary: unknown }
-  /** Part 0, 1, 2 … of the `of` parts of a delta. With `of: 0`, there is nothing to give. */
+  /**
+   * Answers a `want` with one part of the requested delta. The field `part` is the zero-based index of this part, and
+   * the field `of` is the total number of parts. A total of 0 means that the sender has no data to send.
+   */
   | {
       readonly type: 'give';
       readonly name: string;
@@ -128,7 +141,10 @@ export interface AntiEntropyPort {
   mayHave(peer: PeerId, name: string): boolean;
   /** Whether the peer's deltas of this replica are accepted. If not, the peer gets no `want` for it. */
   mayGive(peer: PeerId, name: string): boolean;
-  /** Called when a neighbour has sent these summaries, or a hash that stands for them. */
+  /**
+   * Called when this device learns a neighbour's summaries, which describe the data that it has in each replica. The
+   * neighbour has either sent them, or sent a hash that matches summaries known to this device.
+   */
   learned?(peer: PeerId, summaries: Readonly<Record<string, unknown>>): void;
   /** Called when a neighbour has come or gone, or has opened or closed a replica, such as a Yjs document. */
   reviewed(): void;
@@ -140,7 +156,10 @@ export interface AntiEntropyPort {
  * The target size of a delta that can be divided (our choice). Applying a delta of this size takes a few tens of ms.
  */
 const DELTA_BYTES: number = 256 * 1024;
-/** The size of the largest delta, which is as much as may be queued on a link. */
+/**
+ * The most bytes in one anti-entropy delta. A larger delta is not sent. By default, a link whose send buffer stays
+ * above this same size is closed.
+ */
 const MAX_DELTA_BYTES: number = 4 * 1024 * 1024;
 /** The most `give` messages for one delta. */
 const MAX_PARTS: number = Math.ceil(MAX_DELTA_BYTES / PART_BYTES);
@@ -174,13 +193,20 @@ interface Neighbour {
    * The version of anti-entropy that the neighbour speaks. It is taken to be 1 until the neighbour announces another.
    */
   version: number;
-  /** The hash in the neighbour's `hello`, until the summaries behind it are known. */
+  /**
+   * The hash that the neighbour sent in its `hello`, computed over the summaries of its replicas. Cleared once this
+   * device has those summaries, or has asked every neighbour directly for its summaries.
+   */
   hash: string | undefined;
   /** The neighbour's summaries, by replica name. */
   readonly has: Map<string, Known>;
   /** True once the neighbour's summaries are known. */
   isKnown: boolean;
-  /** True once the neighbour has asked for all summaries. They are long, so it gets them once for each `hello`. */
+  /**
+   * True once this device has answered the neighbour's request for the summaries of all its replicas, such as the
+   * version vector of the message log. That answer is long, so further requests are ignored until this device greets
+   * the neighbour anew with a `hello`.
+   */
   isServed: boolean;
   /**
    * The `give` messages that wait for room in the flow-control window. The next field, `sent`, counts those that have
@@ -315,16 +341,16 @@ export class AntiEntropy {
   }
 
   /**
-   * Sends a second `hello` to each neighbour that has sent none. If a failed disk write made this device rebuild its
-   * core, it may have lost the neighbour's `hello`. The neighbour then mistakes this device's first `hello` for the
-   * reply to its own, and does not answer it.
+   * Sends a second `hello` to each neighbour from which none has arrived. This device may have lost the neighbour's
+   * `hello`, because after a failed disk write it discards the group's in-memory state and reloads it from disk. The
+   * neighbour then mistakes this device's first `hello` for the reply to its own, and does not answer it.
    */
   #repeatHellos(): void {
     for (const neighbour of this.#neighbours.values()) {
       if (!neighbour.isMet || neighbour.helloTicks === 0 || (neighbour.helloTicks -= 1) > 0) continue;
-      // A neighbour that is merely slow will answer both the first `hello` and this repetition, so expect one more
-      // answer. An unexpected `hello` is answered in turn, and the two devices would exchange `hello` messages for
-      // ever.
+      // Expect one more `hello` in reply, because a neighbour that is merely slow will answer both this device's first
+      // `hello` and this repetition. A device answers every `hello` that it does not expect. So if the extra reply were
+      // not expected, the two devices would answer each other's `hello` messages for ever.
       neighbour.hellos += 1;
       this.#sendHello(neighbour.peer);
     }
@@ -345,8 +371,9 @@ export class AntiEntropy {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined || neighbour.version === version) return;
     neighbour.version = version;
-    // Until now the neighbour was assumed to run release 8aa7245, and got summaries without the entries that 8aa7245
-    // cannot read. It now gets the full ones.
+    // Until it announced its version, the neighbour was assumed to run release 8aa7245 (group protocol v1), so the
+    // replica summaries sent to it left out the data that this old release cannot read. Send it the full summaries of
+    // the replicas that have such data.
     const hidden = [...this.#replicas].filter(([, replica]) => forLegacy(replica) !== undefined);
     if (hidden.length > 0)
       this.#sendHave(peer, Object.fromEntries(hidden.map(([name, { summary }]) => [name, summary()])));
@@ -469,12 +496,16 @@ export class AntiEntropy {
     return neighbour;
   }
 
-  /** Neighbours with equal hashes have equal summaries, so only the first of them is asked for its summaries. */
+  /**
+   * Handles a neighbour's `hello`, which carries a hash of the summaries of its replicas. If several neighbours send
+   * the same hash, only the first is asked for those summaries, and its answer is used for all of them.
+   */
   #onHello(from: PeerId, neighbour: Neighbour, { hash }: MessageOf<'hello'>, nowMs: number): void {
     neighbour.hellos = Math.max(-1, neighbour.hellos - 1);
     neighbour.helloTicks = 0;
-    // An unexpected second `hello` means that the neighbour has rebuilt its core, as after a failed write, and no
-    // longer knows this device's summaries.
+    // Each side sends one `hello` when two devices become neighbours. An extra one means that the neighbour has reset
+    // its in-memory state of the group, as it does after a failed disk write, and no longer knows which data this
+    // device has. So send it a new `hello`, to start anti-entropy afresh.
     if (neighbour.isMet && neighbour.hellos < 0) this.#toGreet.add(from);
     const ours = this.#summaries;
     if (hash === this.#port.hashOf(ours)) return this.#learn([neighbour], ours, nowMs);
@@ -492,8 +523,9 @@ export class AntiEntropy {
     if (hash !== undefined && hash === this.#port.hashOf(summaries))
       return this.#learn(this.#waitingFor(hash), summaries, nowMs);
     this.#learn([neighbour], summaries, nowMs);
-    // The neighbour's summaries no longer match the hash in its `hello`, so the other neighbours that sent this hash
-    // must be asked themselves.
+    // When several neighbours send the same hash of their summaries in a `hello`, only one is asked for the summaries,
+    // and its answer serves for all. This neighbour's answer does not match the hash that it sent, so send a separate
+    // request to each neighbour whose summaries this device still awaits.
     if (hash !== undefined) this.#askEachForAll();
   }
 
@@ -539,8 +571,9 @@ export class AntiEntropy {
   }
 
   /**
-   * A `hello` has only a hash of its sender's summaries, and normally just one of the neighbours with the same hash is
-   * asked for the summaries. This asks every neighbour that is still known only by such a hash.
+   * Requests the replica summaries of every neighbour that has so far sent only a hash of them, in its `hello`.
+   * Normally, of several neighbours with the same hash only one is asked, and its answer is used for them all. This is
+   * the fallback for when that answer does not arrive or does not match the hash.
    */
   #askEachForAll(): void {
     for (const [peer, neighbour] of this.#neighbours) {
@@ -549,7 +582,10 @@ export class AntiEntropy {
     }
   }
 
-  /** Records the summaries for these neighbours, and requests the data that this device lacks. */
+  /**
+   * Records `summaries`, which describe the contents of each replica, as the state of every one of `neighbours`. Then
+   * requests the data that neighbours have and this device lacks.
+   */
   #learn(neighbours: readonly Neighbour[], summaries: Readonly<Record<string, unknown>>, nowMs: number): void {
     const known = Object.entries(summaries).filter(([name]) => this.#replicas.has(name));
     if (neighbours.some(({ isKnown, has }) => !isKnown || known.some(([name]) => !has.has(name))))
@@ -568,8 +604,9 @@ export class AntiEntropy {
       this.#port.learned?.(neighbour.peer, summaries);
     }
     for (const [name] of known) this.#open.add(name);
-    // These neighbours' membership log or secrets may have changed. They may have just learned that this device is a
-    // member, and would then answer requests for data that they refused before, so compare all summaries again.
+    // If these neighbours sent a summary of a replica that is fetched before all others, such as the membership log,
+    // they may have just learned that this device is a member. They would then answer requests for data that they
+    // refused before, so compare all their summaries with this device's replicas again.
     if (known.some(([name]) => this.#first.includes(name))) this.#recheck(neighbours);
     this.#ask(nowMs);
   }
@@ -606,8 +643,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Sends a `want` for each replica in which this device lacks data, each to one neighbour. Once no `want` is
-   * outstanding, it sends the neighbours its own summaries that the received data have changed.
+   * For each replica in which this device lacks data, sends a `want` to one neighbour that has the data. Once no `want`
+   * is outstanding, it sends the neighbours up-to-date summaries of the local replicas that the received deltas have
+   * changed.
    */
   #ask(nowMs: number): void {
     for (const name of [...this.#first, ...this.#open]) {
@@ -738,7 +776,10 @@ function forLegacy(replica: AnyReplica | undefined): Pick<Replica, 'summary' | '
   return replica !== undefined && 'forLegacy' in replica ? replica.forLegacy() : undefined;
 }
 
-/** Reads the sender's version of anti-entropy from its request for all summaries. Version 1 sends `null`. */
+/**
+ * Returns the version of the anti-entropy protocol that a neighbour speaks. A neighbour states it in the `summary`
+ * field of the `want` by which it asks for the summaries of all replicas. Version 1 sends `null` in that field.
+ */
 function versionIn(summary: unknown): number {
   const version = isRecord(summary) ? summary['version'] : undefined;
   return typeof version === 'number' ? version : 1;

@@ -58,8 +58,9 @@ export class AppReplicas {
   }
 
   /**
-   * Call it for each ephemeral message sent. If its kind is the name of a replica, it carries a change of that replica.
-   * Keepers get no ephemeral messages, so this schedules an upload.
+   * Call it for each ephemeral message that this device sends. An app sends live updates of its shared data, such as a
+   * Yjs document, as ephemeral messages whose `kind` is that replica's name. Keepers get no ephemeral messages, so for
+   * such a message this schedules an upload of the replica's changes to the keepers.
    */
   sentEphemeral(kind: string): void {
     if (this.names.has(SHARED + kind)) this.#port.keepers.run((keeperSync) => keeperSync.changed(SHARED + kind));

@@ -21,9 +21,10 @@ const MAX_STATEMENTS = 2_048;
 const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
 
 /**
- * The membership statements, as two replicas. `more` has those that release 8aa7245 cannot read. That release does not
- * know this replica, and so never asks for it.
- * @param merge adds statements, and returns whether anything changed
+ * Presents the membership log to anti-entropy as two replicas. The replica `membership` has the statements that release
+ * 8aa7245 (group protocol v1) can read, and the replica `more` has the rest. Nodes of that release do not know `more`,
+ * so they never request statements that they cannot read.
+ * @param merge adds statements to the membership log, and returns whether anything changed
  */
 export function membershipReplicas(
   members: MembershipLog,
@@ -43,8 +44,10 @@ export function membershipReplicas(
       missing: (theirs, maxBytes) => {
         const isWanted = wantedBy(theirs);
         const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
-        // A delta of the main membership replica (`roll`) is never truncated, since a grant counts only together with
-        // those of its signer, back to the group's creator.
+        // The membership log is synced as two replicas: `roll`, and an extension for statements that release 8aa7245
+        // cannot read. Only a delta of the extension is cut to `maxBytes`. A delta of `roll` is sent whole, since the
+        // receiver accepts a member's admission only if it also has the admission of that member's inviter, and so on
+        // back to the group's creator.
         return packed(isExtended ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {

@@ -54,7 +54,11 @@ export class NeighbourSync {
   readonly #port: NeighboursPort;
   readonly #outsiders: NonMemberSyncGate;
   readonly #goodbye: GoodbyeTracker;
-  /** The neighbours who were members before this event's first change of the members, if there was one. */
+  /**
+   * The neighbours that were members of the group before the core's current event first changed the membership.
+   * `undefined` if the event has not changed it. At the end of the event, the list is used to find the neighbours that
+   * were just removed.
+   */
   #wereIn: readonly PeerId[] | undefined;
 
   constructor(port: NeighboursPort) {
@@ -77,10 +81,13 @@ export class NeighbourSync {
   }
 
   /**
-   * Who has everything that this device sent before it left the group, its goodbye included: a `member` or a `keeper`.
-   * `undefined` if nobody has, and while this device is a member. A device that somebody else removed has signed no
-   * goodbye. It gets `member` once it has caught up with one by anti-entropy, which shows that it has not been admitted
-   * again.
+   * Says who has confirmed this device's departure from the group. The value is `undefined` while this device is a
+   * member, and until somebody has confirmed.
+   *
+   * If the device left of its own accord, the value is `'member'` or `'keeper'` once a member or a keeper has its
+   * goodbye and everything that it sent before. If somebody else removed the device, there is no goodbye. The value is
+   * then `'member'` once the device has caught up with a member by anti-entropy, which shows that the device has not
+   * been admitted again.
    */
   get goodbye(): 'member' | 'keeper' | undefined {
     const { members, membership } = this.#port;
@@ -140,7 +147,9 @@ export class NeighbourSync {
   }
 
   /**
-   * Notes that the members have changed, so that the neighbours' access is checked at the end of the event.
+   * Notes that the group's members have changed. Once the group's core has handled its current event, newly removed
+   * neighbours are offered the statements that removed them, and anti-entropy messages that new members sent before
+   * they were known as members are processed.
    * @param inside the neighbours who were members before the change
    */
   membersChanged(inside: readonly PeerId[]): void {
@@ -148,8 +157,10 @@ export class NeighbourSync {
   }
 
   /**
-   * Call it after each event. If the members changed, it offers newly removed neighbours the proof of their removal. It
-   * also processes the anti-entropy messages that new members sent before they were known as such.
+   * Call it after each event of the group's core. It does nothing unless the group's members have changed. If they
+   * have, it offers each neighbour that was just removed the signed statements that prove its removal. It also
+   * processes the anti-entropy messages that were queued because their senders were not known to be members, if those
+   * senders are members now.
    */
   admit(): void {
     if (this.#wereIn === undefined) return;
@@ -185,9 +196,10 @@ export class NeighbourSync {
 
   #onMessage(from: PeerId, message: SyncMessage): void {
     const { event, members, membership, forks, ephemeral, author } = this.#port;
-    // A `hello` carries the user's status, which is accepted only from members. A newcomer does not know the members
-    // yet, so it accepts the status of any peer. Likewise, this device omits its own status from a `hello` to a peer
-    // that it does not know as a member. Such a peer gets the status later, in answer to its first heartbeat.
+    // An anti-entropy `hello` carries its sender's status: the value that the sender's app shows to the members with
+    // `group.show`. It is accepted only from members, unless this device is not a member itself: a newcomer does not
+    // know the members yet. In the other direction, this device omits its own status from a `hello` to a peer that it
+    // does not know as a member. Once that peer is known as one, it gets the status in answer to its first heartbeat.
     if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
       this.#notify(from, 'hello', { status: message.status });
     if (message.type === 'give' && message.name === HEARTBEATS)
@@ -201,8 +213,9 @@ export class NeighbourSync {
   }
 
   /**
-   * Reads a neighbour's summaries: they may confirm this device's goodbye, and the version vector is a delivery receipt
-   * for the messages of all devices of this user.
+   * Draws two confirmations from a neighbour's anti-entropy summaries. If this device has left the group, the summary
+   * of the membership log shows whether the neighbour has received its goodbye. The version vector of the message log
+   * shows which messages from this user's devices the neighbour has, and so serves as a delivery receipt.
    */
   #learned(from: PeerId, { [MEMBERSHIP_REPLICA]: membership, log: vector }: Readonly<Record<string, unknown>>): void {
     const { our, event, members, log } = this.#port;
@@ -214,7 +227,9 @@ export class NeighbourSync {
   }
 
   /**
-   * Passes a neighbour's unsigned status or receipt to the app's `Group` object, in the shape of an ephemeral message.
+   * Passes two kinds of data from a neighbour's anti-entropy messages to the app's `Group` object: the presence status
+   * of the neighbour's user, and delivery receipts. They arrive unsigned, but are passed on in the same shape as an
+   * ephemeral message.
    */
   #notify(author: PeerId, kind: string, data: unknown): void {
     this.#port.event.notify({ type: 'now', message: { author, kind, number: 0, data } });

@@ -11,7 +11,12 @@ import { packetOf } from '../messages/wire.ts';
 export interface PacketsPort {
   /** Whether the neighbour speaks version 1 of anti-entropy, which cannot read packets of several messages. */
   isLegacy(peer: PeerId): boolean;
-  /** Encrypts and sends a packet. @param hasDelta if true, call {@link PacketBatcher.delivered} once it has arrived */
+  /**
+   * Encrypts a packet, which is a batch of anti-entropy messages, and sends it to a neighbour.
+   * @param hasDelta whether the packet carries data of a replica, as a `give` message does. If so, call
+   *   {@link PacketBatcher.delivered} once the neighbour has received the packet
+   * @returns whether the packet could be encrypted and was queued for sending
+   */
   send(to: PeerId, content: Uint8Array, hasDelta: boolean): boolean;
 }
 

@@ -65,8 +65,9 @@ export class SharedMapWiring {
   }
 
   /**
-   * Writes values that all members get. `null` deletes one.
-   * @returns `false` if the write is not possible. The call that the group's core is running then fails, and has no
+   * Writes values to the group's shared map, which is replicated to all members. A value of `null` deletes its key.
+   * @returns `false` if the group's protocol version has no shared map, if this device is not a member, or if the write
+   *   exceeds this device's quota in the map. The whole group operation that called this method then fails, and has no
    *   effect
    */
   put(values: Readonly<Record<string, unknown>>): boolean {
@@ -88,9 +89,10 @@ export class SharedMapWiring {
   }
 
   /**
-   * Writes a value to the shared map, unless it would exceed this device's byte quota. Unlike with {@link note}, this
-   * device gets an entry of its own even if another member has written the same value. The value then stays in the map
-   * when that member leaves.
+   * Writes a value to the shared map, unless it would exceed this device's byte quota. The write takes place even if
+   * another member has already written the same value, whereas the method {@link note} skips it then. A member's writes
+   * are valid only while it is in the group, so writing the value again keeps it in the map when that other member
+   * leaves.
    */
   noteOwn(key: string, value: unknown): void {
     const known = [this.values.get(key), this.replica.ownValue(key, this.#port.restored())];

@@ -18,8 +18,9 @@ export interface MapEntry {
   readonly id: string;
   readonly by: PeerId;
   /**
-   * The name of the entry's row, the sequence of one device's writes: the author, and the time of its last restore from
-   * a backup. A restored device may lack entries, so it starts a new row.
+   * Identifies the numbered sequence of writes that this map entry belongs to. It is the id of the writing device,
+   * followed by the time of that device's last restore from a backup, if any. A restored device may have lost some of
+   * its own writes, so it starts a new sequence instead of continuing the old one.
    */
   readonly row: string;
   readonly key: string;
@@ -53,8 +54,9 @@ export interface MapPort {
 }
 
 /**
- * The cap on a key's logical clock, `count`, so that no device can make its value win for ever. At equal counts, the
- * lower author id wins.
+ * The highest allowed value of a map entry's logical clock (`count`). For each key, the entry with the highest clock
+ * wins, so without a limit a device could sign a clock that no later write can reach. Among entries with equal clocks,
+ * as at this limit, the one whose author has the lowest id wins.
  */
 const MAX_COUNT: number = 2 ** 40;
 
@@ -156,8 +158,9 @@ export class SharedMap implements Replica {
   }
 
   /**
-   * The delta for a member with this version vector. It has all of one device's new entries or none. The last of them
-   * has a hash of the others, so the receiver needs to check only its signature.
+   * Returns the map entries that a member with the version vector `theirs` lacks. The entries of one writing device are
+   * never split between two deltas. A device's newest entry contains a hash of that device's entries for all other
+   * keys, so the receiver can authenticate them all by verifying that one entry's signature.
    */
   missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const known = isRecord(theirs) ? theirs : {};
@@ -188,9 +191,10 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    // A device's last entry has a hash of all its other entries. If that hash matches, checking the last entry's
-    // signature authenticates them all. Otherwise each signature is checked. Two entries may have the same last
-    // sequence number, so the hash and the signature must be taken from the same one.
+    // Each entry that a device writes to the shared map includes a hash of that device's other entries. So if the hash
+    // in the entry with the highest sequence number matches the others, verifying that one entry's signature
+    // authenticates them all. Otherwise each new entry's signature is verified. Two entries may tie for the highest
+    // sequence number, so the hash check and the signature check must pick the same entry.
     const all = after(added);
     const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));
@@ -240,8 +244,9 @@ function authorIn(row: string): PeerId {
 }
 
 /**
- * Whether `entries` has one device's latest entry for every key that it has written. The entry with the highest
- * sequence number has a hash of the others, which shows if any is missing.
+ * Whether `entries`, the shared map's entries by one device, include that device's latest entry for every key that it
+ * has written. The device's newest entry carries a hash of its latest entries for all other keys, so recomputing that
+ * hash shows whether any is missing.
  */
 function isWhole(entries: ReadonlyMap<string, MapEntry>): boolean {
   const last = lastOf(entries);

@@ -7,7 +7,10 @@ import { utf8Length } from '../../marks/name-validation.ts';
 
 /** The most bytes of a delta or a summary that one message carries: with its framing it fits a payload of 64 KiB. */
 export const PART_BYTES: number = 48 * 1024;
-/** The most bytes retained of one summary of one neighbour. The version vector of a full group takes half. */
+/**
+ * The most bytes that this device stores of one neighbour's summary of one replica. The version vector of a group with
+ * the maximum number of devices takes about half of this.
+ */
 const MAX_SUMMARY_BYTES: number = 256 * 1024;
 /** Stands for a summary that is not known: the neighbour may have anything. */
 export const UNKNOWN: symbol = Symbol('unknown');
@@ -17,12 +20,14 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 }
 
 /**
- * Applies the changed fields that a `have` message carries to the summary known so far. That summary, `given`, may be
- * mutated.
+ * Updates this node's copy of a neighbour's summary of a replica, such as its version vector, and returns the result.
+ * @param given the summary known so far, which may be mutated
+ * @param changes the changed fields of that summary, from the neighbour's `have` message
  */
 export function merged(given: unknown, changes: unknown): unknown {
-  // If the replica is a set, its first summary lists the ids of all elements. Each later one is an object whose keys
-  // are the new ids, so the list is converted to that form for merging.
+  // A neighbour first summarises a replica that is a set as an array of the ids of all its elements. Its later `have`
+  // messages carry an object whose keys are only the new ids. So convert the array to such an object before merging the
+  // two.
   const before = isRecord(changes) ? asRecord(given) : given;
   if (!isRecord(before) || !isRecord(changes)) return isRecord(changes) ? { ...changes } : changes;
   return sizeOf(before) > MAX_SUMMARY_BYTES ? UNKNOWN : Object.assign(before, changes);
@@ -39,7 +44,10 @@ function sizeOf(value: unknown): number {
   );
 }
 
-/** Cuts summaries into parts that fit a payload. A list or a record that does not fit one is cut, too. */
+/**
+ * Splits the anti-entropy summaries of several replicas, such as their version vectors, into parts that each fit one
+ * message. A single summary that is too large for a message is split too, if it is a list of ids or an object.
+ */
 export function inParts(summaries: Readonly<Record<string, unknown>>): readonly Readonly<Record<string, unknown>>[] {
   const pieces = Object.entries(summaries).flatMap(([name, summary]) =>
     sizeOf(summary) > PART_BYTES ? cut(summary).map((piece) => [name, piece] as const) : [[name, summary] as const],

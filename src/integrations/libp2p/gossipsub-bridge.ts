@@ -90,8 +90,9 @@ class DeduplicatingEnd implements BridgeEnd {
   }
 
   /**
-   * Marks the bytes as seen before publishing, so that no duplicate crosses meanwhile. If publishing fails, they are
-   * forgotten again.
+   * Publishes a message that the bridge copies from its other topic. The hash of its content enters the seen-set first,
+   * so that the bridge does not copy a duplicate that arrives while publishing is in progress. If publishing fails, the
+   * hash is removed from the set again.
    */
   async publishCopy(message: Parameters<BridgeEnd['publishCopy']>[0]): Promise<Published> {
     this.#remember(message.bytes);
@@ -153,7 +154,8 @@ function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
 }
 
 /**
- * Recognises gossipsub's error for a duplicate: another bridge was faster, and message ids are content hashes.
+ * Returns `true` for the error with which gossipsub refuses to publish a duplicate message. If gossipsub identifies
+ * messages by the hash of their content, this happens when another node's bridge has already published the same bytes.
  * @throws any other error
  */
 function isDuplicate(error: Error): true {

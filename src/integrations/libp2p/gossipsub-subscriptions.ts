@@ -44,7 +44,8 @@ export function messagesOf(libp2p: Libp2pWithGossipsub, name: string): Observabl
       shared.bridges -= 1;
       if (shared.bridges > 0) return;
       byName.delete(name);
-      // A stopped libp2p node has no subscription left to cancel.
+      // Unsubscribe only if a bridge made the gossipsub subscription, and not the app itself. The subscription may
+      // already be gone, since gossipsub forgets its topics when the libp2p node stops.
       if (shared.isOurs && pubsub.getTopics().includes(name)) pubsub.unsubscribe(name);
     };
   });

@@ -1,7 +1,7 @@
 /**
- * A transport over the app's libp2p node, with whichever transports that node has. Each connection is one libp2p
- * stream. A stream cannot be paused once the remote end has closed, so the ends do their own flow control, as over
- * WebRTC.
+ * A hearsay transport over the app's libp2p node, using whichever libp2p transports that node has. Each connection is
+ * one libp2p stream. Pausing the stream cannot provide backpressure, since libp2p does not allow it once the remote end
+ * has closed. So both ends use credit-based flow control instead, with the same code as the WebRTC transport.
  */
 import { multiaddr } from '@multiformats/multiaddr';
 import { expect, HearsayError } from '../../base/errors.ts';
@@ -107,7 +107,8 @@ function connect(stream: Libp2pStream, remoteAddr: Libp2pConnection['remoteAddr'
       try {
         stream.send(frame(message));
       } catch {
-        // The stream has just closed, and its `close` event follows.
+        // Sending throws if the libp2p stream has just closed. Ignore the error, since the stream's `close` event will
+        // report the closure.
       }
     },
     end: () => stream.abort(new Error('hearsay has closed this connection')),

@@ -24,11 +24,15 @@ const THROTTLE_MS = 50;
  * most 20 answers a second in all.
  */
 const ANSWER_MS = 50;
-/** The largest awareness update: a payload of 64 KiB, less its signature, encryption overhead and kind. */
+/**
+ * The most bytes in a Yjs awareness update, which carries a device's cursor. The update is sent as an ephemeral message
+ * of at most 64 KiB, which must also hold a signature, the encryption overhead and a label for the message's type.
+ */
 const MAX_BYTES = 65_320;
 /**
- * The least awareness clock, the counter that orders a Yjs client's cursor updates, that counts as a timestamp. This
- * release starts its clock at the current time, whereas release 8aa7245 restarts it at 0 whenever a document opens.
+ * The threshold that tells two kinds of Yjs awareness clock apart. That clock is the counter that orders a client's
+ * cursor updates. The current release starts it at the time in ms since 1970, which is above this value. Release
+ * 8aa7245 restarts it at 0 whenever a document opens, so a lower value identifies a peer that runs that release.
  */
 const FIRST_CLOCK = 1e12;
 /** The payload that asks the other devices for their awareness states. */
@@ -51,8 +55,9 @@ export class AwarenessSync {
   #people: ReadonlyMap<PeerId, Person> = new Map();
   #online: ReadonlySet<PeerId> = new Set();
   /**
-   * The hook that the group calls when it closes, so that this device's cursor is withdrawn. It is registered in the
-   * map `group.companions`, where a later `Y.Doc` of the same document name replaces it.
+   * Callbacks that this object registers with the group, so that the other members stop showing this device's editing
+   * cursor when the group closes. The group holds one such registration for each document name, so a `Y.Doc` that is
+   * opened later under the same name replaces this one.
    */
   readonly #companion: Companion = { finish: () => this.leave(), restored: () => undefined };
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -82,9 +87,10 @@ export class AwarenessSync {
       if (awareness.getLocalState() === null) this.#sendState();
       else this.#scheduleSend();
     };
-    // Yjs renews the local awareness state every 15 s. A renewal is sent only if a member on release 8aa7245 is online,
-    // which would time the cursor out, or if this device has told the others to remove its cursor, which must now
-    // reappear.
+    // Yjs re-announces the local awareness state, such as the user's cursor, every 15 s even if it is unchanged. Send
+    // that to the group in only two cases: a member on release 8aa7245 is online, since that release hides a cursor
+    // that is not refreshed; or the other members are not showing this device's cursor, as after it told them to remove
+    // it.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
     };
@@ -110,7 +116,11 @@ export class AwarenessSync {
     void this.#sendEphemeral(QUERY);
   }
 
-  /** Withdraws the local cursor and drops the remote ones. The awareness can then be shared again. */
+  /**
+   * Stops syncing cursors with the group: tells the other devices to remove this device's cursor, and removes theirs
+   * here. The Yjs `Awareness` object, which holds the cursors, stays usable, and can be passed to a new
+   * `AwarenessSync`.
+   */
   async leave(): Promise<void> {
     for (const stop of this.#stops.splice(0)) stop();
     clearTimeout(this.#timer);
@@ -205,7 +215,8 @@ export class AwarenessSync {
       applyAwarenessUpdate(this.#awareness, update, this);
       const client = this.#clients.get(device)!;
       if (this.#awareness.states.has(client)) {
-        // Disables Yjs's timeout: the group's presence decides when this cursor goes.
+        // Yjs removes a remote client's cursor if it has not been updated for a while. Disable that timeout: the cursor
+        // is instead removed when the group reports that its device has gone offline.
         this.#awareness.meta.get(client)!.lastUpdated = Infinity;
         return true;
       }
@@ -227,8 +238,9 @@ export class AwarenessSync {
     const [count, client] = leadingVarints(update);
     if (count !== 1 || client === undefined || client === this.#awareness.clientID) return false;
     if (client === this.#clients.get(device)) return true;
-    // Ignore a removal (state `null`) for another client id than the device's current one: it is late, and the device
-    // has reopened the document since.
+    // A Yjs client announces that it has closed the document with an awareness update whose state is `null`. Ignore
+    // such an update if its client id is not the one that the sending device uses now: the update has arrived late, and
+    // the device has since reopened the document under a new client id.
     if (String.fromCharCode(...update.subarray(-4)) === 'null') return false;
     if (this.#awareness.states.has(client)) return false;
     this.#drop(device);

@@ -17,20 +17,24 @@ export interface DocumentPort {
 }
 
 /**
- * The longest document name that appears unhashed in a storage key, in bytes. A storage key has at most 256 bytes, and
- * must also hold the hash of an item of the update log.
+ * The longest name of a Yjs document, in bytes, that is used in storage keys as it is, apart from escaping. A longer
+ * name is replaced by its hash. A storage key has at most 256 bytes, and besides the name it must hold the hash that
+ * identifies one saved update of the document.
  */
 const MAX_KEY_BYTES = 160;
 /**
- * The document's update log is compacted into a snapshot from this many items on, if the updates are together as large
- * as the last snapshot (our choice).
+ * The document's update log is compacted into a snapshot once it has at least this many items (our choice), provided
+ * that the updates since the last snapshot take at least as many bytes as that snapshot.
  */
 const MIN_ITEMS = 200;
 /** The document's update log is always compacted at this many items, which take 50 ms to load (our choice). */
 const MAX_ITEMS = 2_000;
 /** The approximate bytes that one item of the document's update log takes on disk in addition to its content. */
 const ITEM_OVERHEAD_BYTES = 100;
-/** A snapshot that was too large to save is retried after this time, or once it has shrunk (our choice). */
+/**
+ * How long to wait, in ms, before trying again to save a snapshot of a Yjs document that was refused as too large (our
+ * choice). A smaller snapshot is tried without waiting.
+ */
 const FULL_RETRY_MS = 10_000;
 /** The key suffix with which release 8aa7245 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
 const LEGACY_PIECE = /^\d{9}$/;
@@ -55,7 +59,10 @@ export class DocumentOnDisk {
    * the log, the log's hash chain branches or has gaps, or the log is in the format of release 8aa7245.
    */
   #needsSnapshot = false;
-  /** Set when the group's saved data may have been replaced, so that the next write rereads the update log first. */
+  /**
+   * True if the Yjs updates that are saved for this document may have changed since this instance read them, as when
+   * the group has reloaded its state from disk after a failure. The next write then reads them again first.
+   */
   #isStale = false;
   #next: Promise<void> | undefined;
   #latest: Promise<void> = Promise.resolve();
@@ -70,8 +77,9 @@ export class DocumentOnDisk {
   }
 
   /**
-   * Reads the document's stored updates.
-   * @returns all updates on disk, in order; none if this instance has already read or written them all
+   * Reads the Yjs document's updates from disk.
+   * @returns all stored updates, in order. The list is empty if the disk holds exactly the updates that this
+   *   `DocumentOnDisk` has already read or written
    */
   read(): readonly Uint8Array[] {
     const pieces = Object.entries(this.#group.saved(`${this.#name}/`)).filter(([key]) =>

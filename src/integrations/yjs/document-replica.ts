@@ -41,7 +41,10 @@ const MAX_SYNC_MS = 60_000;
  * (our choice).
  */
 const RESYNC_MS = 1_000;
-/** How long the replica still serves members after the last local `Y.Doc` has detached (our choice). */
+/**
+ * How long a Yjs document stays in memory, so that other members can still sync it from this device, after the app has
+ * disconnected its last `Y.Doc` from it and all changes are saved (our choice).
+ */
 const LINGER_MS = 5_000;
 /**
  * The property of a `Y.Doc` that lists the {@link DocumentReplica}s to which it was attached. A global symbol, so that
@@ -66,7 +69,10 @@ interface Attached {
   /** Removes the listener that watches for a reader's edits. */
   unguard?: () => void;
   readonly yjs: Yjs;
-  /** The attached providers. The first is the transaction origin of remote updates. */
+  /**
+   * The Yjs providers that connect this document to the group. An update from another member is applied with the first
+   * provider as its Yjs transaction origin, which distinguishes it from a local edit.
+   */
   readonly origins: Set<unknown>;
   /**
    * Removes the listener for the document's updates. `undefined` until `#join` has merged the document with the stored
@@ -104,7 +110,8 @@ export class DocumentReplica implements Companion {
   #isForwarding = false;
   #cancelEnd: () => void = () => undefined;
   /**
-   * The hash of each `Y.Doc`'s content when it detached, by which `whenSaved` detects later edits, which are not saved.
+   * The hash of each `Y.Doc`'s content at the moment when it was disconnected from this replica. Edits after that are
+   * not saved. The method `whenSaved` detects them by comparing the document with this hash, and then rejects.
    */
   readonly #left = new WeakMap<Y.Doc, string>();
   readonly #replica: Replica = {
@@ -143,9 +150,10 @@ export class DocumentReplica implements Companion {
 
   /**
    * Syncs a `Y.Doc` from the next microtask on, so that an observer added right after `attach` sees every update.
-   * @param origin the transaction origin for remote updates
-   * @returns resolves when the document has the stored updates, and those of the members who are online
-   * @throws HearsayError if an unknown instance of Yjs created the document
+   * @param origin the Yjs transaction origin with which updates from other members are applied to the document
+   * @returns resolves when the document has the updates stored on this device, and those of the members who are online
+   * @throws HearsayError if the app has loaded several copies of the Yjs library, and hearsay cannot find the one that
+   *   created the document
    */
   attach(doc: Y.Doc, origin: unknown): Promise<void> {
     const attached = this.#attached.get(doc) ?? {
@@ -235,7 +243,11 @@ export class DocumentReplica implements Companion {
     } while (parts !== this.#parts && this.#isOpen && performance.now() < endMs);
   }
 
-  /** Merges a newly attached document with the stored state and the other attached documents. */
+  /**
+   * Merges a `Y.Doc` that the app has just connected to the group with the document's existing state, and starts to
+   * listen for its updates. That state comes from another connected `Y.Doc` of the same name on this device, or from
+   * disk if this is the first.
+   */
   #join(attached: Attached): void {
     if (attached.stop !== undefined) return;
     const { doc, yjs } = attached;
@@ -255,7 +267,8 @@ export class DocumentReplica implements Companion {
       if (!isEmpty && summaryOf(attached)[1] !== state)
         this.#changed(attached, yjs.encodeStateAsUpdate(doc, vector), true);
     }
-    // Neighbours' summaries were ignored while the document was closed, so restart anti-entropy.
+    // While the document was closed, this device ignored the anti-entropy summaries in which neighbours said what they
+    // have of it. Register the document's replica with the group again, which restarts anti-entropy for it.
     if (before !== undefined && !wasOpen) this.#group.share(this.#name, this.#replica);
     this.#listen(attached);
   }
@@ -300,8 +313,8 @@ export class DocumentReplica implements Companion {
     try {
       this.#join(copy);
     } catch {
-      // Merging the detached `Y.Doc` into the stored document fails if the group is closed. Its edits cannot be saved
-      // then.
+      // Ignore the error. It means that the group is closed, so the edits in the `Y.Doc` that the app has just detached
+      // can no longer be saved.
     }
     copy.stop?.();
   }
@@ -393,8 +406,9 @@ export class DocumentReplica implements Companion {
   }
 
   /**
-   * Starts an extra round of anti-entropy with all neighbours, which `group.share` does as a side effect of registering
-   * this replica again. Does nothing within `RESYNC_MS` of the last such round.
+   * Starts an extra round of anti-entropy for this document with all neighbours. It does so by registering the
+   * document's replica with the group again, since every call of `group.share` starts a round. Rate-limited to once per
+   * `RESYNC_MS` milliseconds.
    */
   #requestResync(): void {
     if (performance.now() < this.#resyncedMs + RESYNC_MS) return;
@@ -402,7 +416,10 @@ export class DocumentReplica implements Companion {
     this.#group.share(this.#name, this.#replica);
   }
 
-  /** Merges into the document the Yjs updates that were found when its update log was reread from disk. */
+  /**
+   * Merges Yjs updates from the disk into the document in memory, which may lack them. Called when the document's saved
+   * updates have been read again, because the group's saved data was replaced or reloaded.
+   */
   #found(changes: readonly Uint8Array[]): void {
     this.#summary = undefined;
     if (!this.#isOpen) this.#primary = copyOf(this.#primary!, changes);
@@ -413,8 +430,8 @@ export class DocumentReplica implements Companion {
   #missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const [vector, state] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
     if (state === this.#currentSummary[1]) return undefined;
-    // Once the app has detached its last `Y.Doc`, this replica stays in memory only briefly. Extend that time, so that
-    // the peer can fetch the remaining parts of the delta.
+    // If the app no longer has a `Y.Doc` connected to this document, a timer soon unloads the document from memory.
+    // Restart that timer, so that the peer can fetch the remaining parts of the delta.
     if (!this.#isOpen) void this.#endSoon();
     const { doc, yjs } = this.#primary!;
     const part = nextPart(yjs, doc, isBytes(vector) ? vector : undefined, {

@@ -92,7 +92,10 @@ export class HearsayProvider extends ProviderEmitter {
     return this.#awareness;
   }
 
-  /** Whether the document takes part in the group. `group.people` says who is online. */
+  /**
+   * True until `disconnect` or `destroy` is called, and again after `connect` undoes a `disconnect`. It means that the
+   * document's changes are exchanged with the group, not that any member is online: see `group.people` for that.
+   */
   get connected(): boolean {
     return this.#isConnected;
   }

@@ -5,7 +5,10 @@ import { expectFunction, expectText } from '../../base/argument-checks.ts';
 export interface ProviderEvents {
   readonly status: { readonly status: 'connected' | 'disconnected'; readonly connected: boolean };
   readonly sync: boolean;
-  /** Emitted only when the document becomes synced. */
+  /**
+   * Emitted when the document has caught up with the updates on this device's disk and those of the members who are
+   * online. Unlike the event `sync`, it is not emitted on a disconnect.
+   */
   readonly synced: { readonly synced: true };
 }
 

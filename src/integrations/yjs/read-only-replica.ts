@@ -25,8 +25,8 @@ export interface ReadOnlyReplicaPort {
 export class ReadOnlyReplica {
   readonly doc: Y.Doc;
   /**
-   * Whether the app's document may have updates that this copy of it lacks, such as edits that the user made as a
-   * reader.
+   * Whether the app's Yjs document may have updates that are missing from `doc`, the copy that the group synchronises
+   * in its place. Edits that the user makes in the read-only role (reader) are such updates.
    */
   isBehind: boolean;
   readonly #appDoc: Y.Doc;
@@ -34,8 +34,10 @@ export class ReadOnlyReplica {
   #hasWarned = false;
 
   /**
-   * Creates the replica of an app's document, and starts passing updates between the two.
-   * @param isShared whether the group may get everything that the app's document has so far
+   * Creates the copy of the app's Yjs document that the group synchronises in its place, and starts passing updates
+   * between the two.
+   * @param isShared if true, the copy starts with the current content of the app's document, so other members will
+   *   receive that content. If false, the copy starts empty
    */
   constructor(appDoc: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
     const { yjs } = port;
@@ -73,8 +75,8 @@ export class ReadOnlyReplica {
       });
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
-    // Once the user is no longer a reader, a new edit may depend on the unshared edits that the user made as one, so
-    // those are sent with it.
+    // Edits that the user made while having the read-only role (reader) were neither saved nor sent. Once the user may
+    // write again, a new edit may depend on those edits, so they are sent with it.
     const unsent = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
     yjs.applyUpdate(this.doc, unsent, this);
   };

@@ -8,8 +8,9 @@ import { mergeChanges } from './merge-updates.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
 /**
- * The key of a document's {@link DisconnectedEditSaver}, which saves its edits while it is disconnected, in the map
- * `group.companions`. A group waits for the objects in that map before it closes.
+ * Returns the key under which the object that saves a Yjs document's edits while its provider is disconnected
+ * ({@link DisconnectedEditSaver}) registers with the group. Before the group closes, it waits until every object
+ * registered in its map `companions` has saved its changes.
  */
 export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
@@ -33,18 +34,19 @@ export class DisconnectedEditSaver implements Companion {
     this.#name = name;
     this.#key = draftKey(doc, name);
     this.#yjs = yjs;
-    // The copy that is saved starts empty, because the app's document may contain edits that the user made in the
-    // reader role, which must not be saved while the user is a reader. At the user's first edit in a role that may
-    // write, the copy gets the whole document, including those earlier edits.
+    // This class saves a copy of the app's Yjs document, not the document itself. The copy starts empty, because the
+    // document may contain edits that the user made in the reader role, which must not be saved while the user is a
+    // reader. At the user's first edit in a role that may write, the copy gets the whole document, including those
+    // earlier edits.
     this.#replica = new ReadOnlyReplica(doc, false, { yjs, origins: new Set(), group, name });
     this.#replica.doc.on('update', this.#changed);
     group.companions.set(this.#key, this);
   }
 
   /**
-   * This class saves a copy of the app's document, which it updates at each edit that the user's role permits. True if
-   * that copy may be incomplete: there was no edit since the provider disconnected, or the user made the last one as a
-   * reader.
+   * Whether the copy of the Yjs document that this class saves may lack some of the app's edits. The copy starts empty,
+   * and is brought up to date at each edit that the user's role permits. So this is true if there has been no edit
+   * since the Yjs provider disconnected, or if the user made the latest edit in the reader role, which may not write.
    */
   get isBehind(): boolean {
     return this.#replica.isBehind;

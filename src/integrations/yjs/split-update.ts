@@ -17,13 +17,19 @@ export interface UpdatePart {
 }
 
 export interface PartLimits {
-  /** The approximate size limit of one part of a delta. A single value may exceed it. */
+  /**
+   * The difference between two Yjs documents is sent as a series of updates. This is the approximate size limit of each
+   * update. An update may be larger if it holds a single value of the document that cannot be split.
+   */
   readonly maxBytes: number;
-  /** The size of the largest value that is sent at all. */
+  /** The size limit for a single value in a Yjs document, in bytes. A larger value is never sent to other members. */
   readonly maxValueBytes: number;
 }
 
-/** The writer's position in the structs of one Yjs client. */
+/**
+ * Tracks how far the edits of one Yjs client have been encoded into an outgoing update. Yjs stores each client's edits
+ * as an ordered list of items, which it calls structs.
+ */
 interface ClientCursor {
   readonly structs: readonly Struct[];
   /**
@@ -46,7 +52,10 @@ interface ClientCursor {
   readonly written: Uint8Array[];
 }
 
-/** The smallest piece into which a text or list is split, to fill up one part of a delta (our choice). */
+/**
+ * A large Yjs update is sent in several parts of limited size, and a long text or list is cut to fit the space left in
+ * a part. To avoid tiny pieces, that space is always taken to be at least this many bytes (our choice).
+ */
 const MIN_PIECE_BYTES = 1_024;
 
 /**
@@ -114,8 +123,9 @@ class PartWriter {
   }
 
   /**
-   * Returns the id of a Yjs client with a struct that `struct` depends on, and that is not yet written to the delta.
-   * Returns `undefined` if there is none.
+   * Looks for a dependency of `struct` (Yjs's unit of content) that the receiver lacks, and that has not yet been
+   * written to the delta. The dependencies are the items between which it was inserted, or else its parent.
+   * @returns the Yjs client id of that dependency's author, or `undefined` if no dependency is missing
    */
   #neededBy(struct: Struct): number | undefined {
     if (!('content' in struct)) return undefined;
@@ -208,8 +218,9 @@ function idOf(parent: Y.Item['parent']): Y.ID | null {
 }
 
 /**
- * Lists the deleted ranges of one Yjs client's content, from the position (Yjs clock) `fromClock` to the end of what
- * has been written to the delta so far. The list is flat: clock, length, clock, length …
+ * Lists the deleted ranges in the content that one Yjs client has created. Yjs numbers each client's content with a
+ * counter, its clock. The ranges lie between `fromClock` and `end`, the clock up to which this client's content has
+ * been encoded for sending so far. The result is a flat list of pairs: start clock, length, start clock, length …
  */
 function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fromClock: number): number[] {
   const ranges: number[] = [];
@@ -237,7 +248,11 @@ function isText(struct: Struct): boolean {
   return typeof partsOf(struct) === 'string';
 }
 
-/** Returns the offset near `end` at which a struct can be split, or its length if it cannot. */
+/**
+ * Chooses where to split a Yjs struct (a run of content, such as text or list values). Returns a position at or near
+ * `end`, and after `offset`. If the struct cannot be split, or `end` is at or beyond its end, returns the struct's
+ * length.
+ */
 function cutAt(struct: Struct, offset: number, end: number): number {
   const parts = partsOf(struct);
   if (parts === undefined || end >= struct.length) return struct.length;

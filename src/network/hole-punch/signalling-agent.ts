@@ -33,7 +33,10 @@ const signalSchema = z.object({
   candidates: z.array(candidate).check(z.maxLength(MAX_CANDIDATES)),
 });
 
-/** An offer or an answer, to or from `peer`. An answer has the `number` of its offer. */
+/**
+ * A WebRTC offer or answer for hole punching, sent to or received from `peer`. The field `number` identifies an offer,
+ * and the answer to that offer repeats it.
+ */
 export interface SignallingMessage {
   readonly peer: PeerId;
   readonly number: number;
@@ -43,7 +46,7 @@ export interface SignallingMessage {
 export interface SignallingPort {
   /** A peer sent an offer or an answer. @returns the reason, if this node refuses it */
   received(message: SignallingMessage): string | undefined;
-  /** The peer refused this node's offer or answer. */
+  /** Called when the peer has refused a WebRTC offer or answer that this node sent it for hole punching. */
   refused(peer: PeerId): void;
 }
 

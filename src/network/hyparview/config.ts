@@ -11,7 +11,10 @@ export interface OverlayConfig {
    * @defaultValue 5 peers (paper: fanout 4 + 1)
    */
   readonly activeViewSize: number;
-  /** The most peers in the passive view, which holds replacements for neighbours. @defaultValue 30 peers (paper) */
+  /**
+   * The most peers in the passive view, which holds replacements for neighbours.
+   * @defaultValue 30 peers (as in the HyParView paper)
+   */
   readonly passiveViewSize: number;
   /**
    * The active random walk length (ARWL): the most hops of a ForwardJoin or a Shuffle. A higher TTL in a received
@@ -41,10 +44,11 @@ export interface OverlayConfig {
    */
   readonly maxAnchors: number;
   /**
-   * The age from which a neighbour link can be an anchor, which cannot be displaced. Random walks also prefer such
-   * links.
-   * @defaultValue 120,000 ms (measured: with two shuffle intervals, a new overlay still becomes a random graph before
-   *   its links are fixed)
+   * The age at which a link to a neighbour counts as long-lived. The oldest such links, up to `maxAnchors` of them, are
+   * anchors: they are never evicted from the active view to make room for a new neighbour. HyParView's random walks
+   * also prefer long-lived links.
+   * @defaultValue 120,000 ms, which is two default shuffle intervals (measured: this leaves a new overlay enough time
+   *   to become a random graph before its oldest links are protected from eviction)
    */
   readonly anchorAgeMs: number;
   /**
@@ -100,8 +104,9 @@ export interface OverlayConfig {
    */
   readonly maxWalksPerNeighbor: number;
   /**
-   * The first back-off before known peers are asked again to fill the active view; it doubles each time. Random walks
-   * avoid links younger than this.
+   * The initial delay before this node again asks peers that it knows to become neighbours, while its active view is
+   * not full. The delay doubles with each attempt. The value has a second use: when the node forwards a random walk, it
+   * prefers neighbours that have been linked to it for at least this long.
    * @defaultValue 2,000 ms (our choice: longer than the random walk of a ForwardJoin takes)
    */
   readonly repairFirstMs: number;

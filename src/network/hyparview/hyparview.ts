@@ -168,7 +168,9 @@ export class HyParView {
   }
 
   #onShuffleTimer(): void {
-    // While no members come or go, Shuffles are rare: in a small topic, every member soon knows all others.
+    // Lengthen the interval until the next HyParView shuffle (an exchange of peer samples) if this node has seen no
+    // member come or go since the last one. In a small topic every member soon knows all others, so frequent shuffles
+    // add nothing.
     const calm = this.#views.takeChurn() ? 1 : IDLE_SHUFFLE_FACTOR;
     this.#setShuffleTimer(jittered(calm * this.#config.shuffleIntervalMs, SHUFFLE_JITTER_PERCENT, this.#random));
     this.#search.clearAvoided();

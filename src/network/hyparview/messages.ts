@@ -65,8 +65,10 @@ export type Disconnect = {
   readonly offer: OverlayContact | null;
 };
 /**
- * A random walk that exchanges passive-view entries. `generation`: identifies the neighbour link over which the Shuffle
- * arrives. `contacts`: at most 8. `nonce`: a u32 from 1, new for each Shuffle of an origin.
+ * HyParView's Shuffle: a message that takes a random walk, so that its sender (`origin`) can exchange passive-view
+ * entries with the node where the walk ends. `generation`: the number of the Join or Neighbor request that made the two
+ * peers of this hop neighbours. `contacts`: the peers that the origin offers, at most 8. `nonce`: a 32-bit counter of
+ * the origin's Shuffles, starting at 1, which matches a reply to its Shuffle.
  */
 export type Shuffle = {
   readonly type: 'Shuffle';
@@ -96,8 +98,9 @@ export type OverlayMessage =
 export const PARTING_NONCE = 0;
 
 /**
- * The core's timers. `requests`: a request may have expired. `repair`: look for neighbours again. At most one of each
- * is set at a time.
+ * The timers of the HyParView state machine. `shuffle` starts the periodic exchange of known peers with another member.
+ * `requests` checks whether a Join or Neighbor request has timed out. `repair` retries the search for neighbours to
+ * fill the active view. At most one timer of each kind is set at a time.
  */
 export type OverlayTimer = 'shuffle' | 'requests' | 'repair';
 

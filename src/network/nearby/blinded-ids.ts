@@ -44,10 +44,12 @@ export interface TopicTag {
 }
 
 /**
- * The tag by which members of a topic recognise each other.
+ * Computes the short hash (tag) that stands for a topic in a node's mDNS announcement. Members of the topic on the same
+ * LAN compute the same hash, and so recognise the node as a member.
  * @param topic the topic's name on the wire, which only members know
- * @param id the announcement's id. It changes every 15 minutes, and the tag with it
- * @param host the announcement's source address, so that another host cannot replay the tag to see who dials
+ * @param id the random id of the announcement. It changes every 15 minutes, and the tag changes with it
+ * @param host the IP address from which the announcement is sent. It is part of the hash, so that another machine
+ *   cannot replay the tag and identify members by seeing who dials it
  */
 export function topicTag(topic: string, id: string, host: string): TopicTag {
   const hash = hashOf('hearsay/1 nearby member', id, host, topic);

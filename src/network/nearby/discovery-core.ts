@@ -22,8 +22,8 @@ export const ROTATE_MS: number = 15 * 60_000;
 const SEND_COUNT = 2;
 const RESEND_MS = 1_000;
 /**
- * The least time between two mDNS announcements, however many queries arrive (our choice: short enough that pals
- * connect within a second, even if they have to wait this long twice before the dial).
+ * The least time between two mDNS announcements, however many queries arrive (our choice). It is short enough that two
+ * pals on a LAN connect within a second, even if this limit delays two announcements before one pal dials the other.
  */
 const ANNOUNCE_INTERVAL_MS = 250;
 /**
@@ -176,8 +176,10 @@ export class DiscoveryCore {
   }
 
   /**
-   * Handles a pal or a topic that has lost its links. mDNS announcements are compared only with the pals and topics
-   * that lack links, so this forgets the announcements that matched none of those, and queries again.
+   * Searches the local network again, after this node has lost its link to a pal or its last neighbour in a topic. To
+   * save hashing, each mDNS announcement is checked only once, and only against the pals and topics that have no link
+   * at the time. An announcement that matched nothing may match now, so this forgets the earlier checks and sends a new
+   * mDNS query.
    */
   #onMissed(): void {
     for (const [disguise, { peer }] of this.#known) if (peer === undefined) this.#known.delete(disguise);

@@ -1,6 +1,8 @@
 /**
- * The DNS-SD service record that a node announces on its LAN: a random instance name, a port, and optionally a blinded
- * id for pals, topic tags and a display name. The format is in docs/protocol/friends.md#nearby. Sans-I/O.
+ * The DNS-SD service record that a node announces on its LAN. It has a random instance name and a port. It may also
+ * have a salted hash of the peer id, by which pals recognise the node, hashes of the names of its topics, by which
+ * their other members recognise it, and the user's display name. The format is in docs/protocol/friends.md#nearby.
+ * Sans-I/O.
  */
 import { isPersonName } from '../../marks/name-validation.ts';
 

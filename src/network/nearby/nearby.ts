@@ -25,10 +25,16 @@ import { PalPairingSession } from './pal-pairing-session.ts';
 const SEARCH_MS: number = 10 * 60_000;
 const LOOPBACK = '127.0.0.1';
 
-/** This node's current announcement and its LAN listener (`gate`). Both are replaced every 15 minutes. */
+/**
+ * The service record that this node currently advertises by mDNS, and the listener (`gate`) that accepts connections
+ * from the LAN at the advertised port. Both are replaced every 15 minutes.
+ */
 interface OwnAnnouncement {
   readonly announcement: Announcement;
-  /** The salted hashes of this node's topic names that it announces, by its own address in each network. */
+  /**
+   * The salted hashes of topic names that this node announces by mDNS, so that other members of those topics can find
+   * it. There is one list for each local network, keyed by this node's IP address in that network.
+   */
   readonly members: ReadonlyMap<string, readonly string[]>;
   readonly gate: Listening;
 }
@@ -190,8 +196,9 @@ class MdnsNearby implements Nearby {
    * addresses.
    */
   #topicTags(id: string): ReadonlyMap<string, readonly TopicTag[]> {
-    // An announcement holds `MAX_TAGS` topics at most. They are chosen by a hash with the announcement's random id, so
-    // a node with more topics announces another subset each time that id changes.
+    // This node's mDNS announcement has room for at most `MAX_TAGS` topics. To choose them, sort the topics by a hash
+    // of each topic and the announcement's random id, and take the first ones. A node with more topics thus announces a
+    // different subset each time it picks a new id.
     const topics = this.#port
       .topics()
       .map(({ topic }) => ({ topic, rank: topicTag(topic, id, '').key }))

@@ -72,8 +72,9 @@ export class Pairing {
   /** The pairing attempts in progress, by peer, oldest first. */
   readonly #attempts = new Map<PeerId, PairingAttempt>();
   /**
-   * Peers for which the user was shown a six-digit code to compare, and has not yet confirmed that it matches. The user
-   * may start to pair only a few times. Confirming the code of a peer in this set frees one of those attempts again.
+   * Peers for which the user was shown a six-digit pairing code, and has not yet confirmed that the peer's user sees
+   * the same code. The number of pairing attempts is limited, because each gives a man in the middle a chance to match
+   * the code. Once the user confirms the code of a peer in this set, that attempt no longer counts towards the limit.
    */
   readonly #compared = new Set<PeerId>();
   #tries = 0;
@@ -103,8 +104,10 @@ export class Pairing {
     if (this.#tries >= MAX_TRIES) return [{ type: 'Refuse', reason: 'too-many-tries' }];
     this.#tries += 1;
     const before = this.#attempts.get(peer);
-    // A commitment (the hash of the peer's nonce) that has already arrived is reused, unless this node has answered it
-    // by revealing a nonce. In that case it belongs to an earlier pairing attempt, and the peer must send a new one.
+    // In a pairing attempt, each side first sends a commitment (a hash of its random nonce), and reveals the nonce only
+    // after it has the other side's commitment. If the peer's commitment has already arrived, use it for this attempt.
+    // But if this node has already revealed a nonce in response, that commitment belongs to an earlier attempt, and the
+    // peer must send a new one.
     const attempt: PairingAttempt = {
       nonce,
       isNonceSent: false,
@@ -120,8 +123,10 @@ export class Pairing {
   #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
     const attempt = this.#attempts.get(from);
     if (attempt === undefined || attempt.isNonceSent) {
-      // The peer starts a new exchange of nonces. This node takes part only once its user picks that peer (again) from
-      // the people found on the LAN, which gives this node a fresh nonce.
+      // The peer has started a new attempt to pair, that is, to become pals by comparing a code that derives from a
+      // random nonce of each side. For now, only store its commitment, the hash of its nonce. This node draws its own
+      // nonce and answers only when its user chooses to pair with that peer, even if the user already chose so for an
+      // earlier attempt.
       this.#attempts.delete(from);
       this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
       this.#trim();

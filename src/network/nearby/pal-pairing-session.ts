@@ -32,7 +32,10 @@ export class PalPairingSession {
   readonly #pairing: Pairing;
   readonly #ended = new ReplaySubject<void>(1);
   readonly #waiting = new Map<PeerId, Waiting>();
-  /** Holds the links to the people whom the user chose to pair with, and releases them when the search ends. */
+  /**
+   * Keeps open the links to the people on the LAN whom the user has chosen to become pals with. Unsubscribing releases
+   * those links, which happens when this pairing session ends.
+   */
   readonly #links = new Subscription();
   #app: Awaited<ReturnType<NearbyPort['run']>> | undefined;
 
@@ -65,8 +68,8 @@ export class PalPairingSession {
 
   async #greet({ host, port }: DiscoveredPerson): Promise<Greeted> {
     const { peer, release } = await this.#port.greet(nearbyAddress(`ws://${host}:${port}`, ANY_KEY));
-    // Release the link when the search for people ends. If it has ended during the dial, `add` releases the link at
-    // once, as any closed RxJS Subscription does.
+    // Keep the link to this peer until the pairing session ends. If the session has already ended during the dial,
+    // `#links` is a closed RxJS Subscription, whose `add` calls `release` at once.
     this.#links.add(release);
     if (this.#links.closed) throw timedOut(NOT_GREETED);
     this.#waiting.get(peer)?.reject(refused('You greeted this person again.', 'again'));

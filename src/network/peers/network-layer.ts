@@ -222,8 +222,9 @@ export class NetworkLayer {
   }
 
   /**
-   * Resolves with this node's addresses. First waits up to 10 s for a relay reservation that is opening, or that a pal
-   * or bootstrap node may grant when there is no other address.
+   * Resolves with the addresses at which peers can dial this node. It first waits up to 10 s for an address at a
+   * circuit relay, in two cases: a reservation at a relay is being opened or will soon be retried; or this node has no
+   * address yet, but has a pal or a bootstrap node that might act as its relay.
    */
   async reachableAt(): Promise<readonly string[]> {
     const hasFriends = (): boolean =>
@@ -343,8 +344,9 @@ export class NetworkLayer {
   /** Dials a peer at addresses that our user gave, and resolves once there is a link to it at one of them. */
   async connect(addresses: readonly string[], peer: PeerId): Promise<void> {
     await connectPeer(this.#links, peer, addresses);
-    // The address that worked is now first in the address book. Its host and private network become trusted for dials,
-    // because other peers may be on that network too.
+    // Addresses that come from strangers are dialled only if they are public, or on a private IP network that this node
+    // trusts. Trust the host and the network of the address that just worked, which is now first in the address book,
+    // because other peers may be on that network, too.
     this.#guard.named(this.#addresses.of(peer).slice(0, 1));
   }
 
@@ -376,8 +378,9 @@ export class NetworkLayer {
   }
 
   /**
-   * Records unsigned address hints for a peer. If a link is needed, they are vetted like a stranger's addresses, and
-   * only the peer with that id is accepted there.
+   * Records addresses that other peers gave for `peer`, without its signature. If this node later needs a link to
+   * `peer`, it first checks these addresses as it does any from an untrusted source, to prevent request forgery (SSRF)
+   * and flooding. The dial succeeds only if the node that answers authenticates as `peer`.
    */
   told(peer: PeerId, addresses: readonly string[]): void {
     this.#addressHints.delete(peer);
@@ -394,8 +397,8 @@ export class NetworkLayer {
    */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
-      // Ask the peer to become a neighbour. The overlay now keeps the link open for that request, so this method can
-      // give up its own hold on the link.
+      // Ask the peer to become a neighbour in the topic's overlay. The overlay keeps the link open for that request, so
+      // the reference that has kept the link open since the dial can then be released.
       this.overlays.memberAt(topic, peer);
       release();
     };
@@ -505,8 +508,8 @@ export class NetworkLayer {
     const meet = this.#options.config.direct ? this.#meet : undefined;
     return new HolePuncher({
       meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
-      // Only mutual pals send hole-punching offers, but the check is only for a pal: this node may not know yet that
-      // the peer has added it.
+      // Hole punching is meant for mutuals, but it is enough here that this node has added the peer as a pal. The
+      // peer's WebRTC offer may arrive before this node has learnt that the peer has added it in return.
       admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
       stun: () => stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
       acceptsMdnsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
@@ -556,8 +559,8 @@ export class NetworkLayer {
       onUp: (peer, { dialled, host, isRelayed }) => {
         if (dialled === undefined && !isRelayed) this.#directAddresses.inboundFrom(host);
         const at = dialled === undefined ? undefined : parseAddress(dialled).url;
-        // An address from LAN discovery is not saved in the address book, because the peer replaces it every 15
-        // minutes.
+        // Do not save the dialled address for later dials if it came from LAN discovery. A peer opens a new listener
+        // for LAN discovery every 15 minutes, so the address would soon be stale.
         const address = at === undefined || isNearbyAddress(at) ? undefined : at;
         if (address !== undefined) this.#addresses.worked(peer, address);
         if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
@@ -566,9 +569,10 @@ export class NetworkLayer {
         this.#driver.dispatch({ type: 'Linked', peer, address, isRelayed });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
-          // This node's watches on the peer's agents must follow the pals agent's `hello`, which tells the peer whether
-          // this node has added it as a pal, and which has been sent by now. If another link has replaced this one
-          // meanwhile, stop: the watches are sent after the hello on that link.
+          // By now the agent that manages the friend graph has sent its `hello`, which tells the peer whether this node
+          // has added it as a pal. This node may subscribe to the peer's agents only after that message. If a new link
+          // to the peer has replaced this one meanwhile, stop: this callback runs again after the `hello` on the new
+          // link, and subscribes then.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);

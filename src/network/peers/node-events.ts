@@ -45,8 +45,9 @@ export type NodeEvent =
   | { readonly type: 'neighbor-up'; readonly topic: string; readonly peer: PeerId }
   | { readonly type: 'neighbor-down'; readonly topic: string; readonly peer: PeerId; readonly reason: DownReason }
   /**
-   * A message from a peer was ignored. Most are overlay messages that were outdated by one sent the other way at the
-   * same time. The reason `unknown-type` means that the message is from a newer version.
+   * A message from a peer was ignored. Usually it is a HyParView message that was out of date when it arrived, because
+   * it crossed in transit with one that this node had sent to the peer. The reason `unknown-type` means that the peer
+   * runs a newer version, with message types that this node does not know.
    */
   | { readonly type: 'ignored'; readonly peer: PeerId; readonly reason: string; readonly count: number }
   /** Rumors that a pal missed while offline were dropped before it got them. */
@@ -85,9 +86,10 @@ export class NodeEvents {
   }
 
   /**
-   * Emits an event with the number of times that its peer or host has caused it for this reason. Since peers can cause
-   * these by the thousand, only the 1st, 2nd, 4th, 8th … is emitted. Dropped rumors are always reported, with their
-   * total over all peers.
+   * Counts a node event, and emits it with a `count` field: how often the same peer or host has caused an event of this
+   * type and reason. Since peers can cause such events by the thousand, only the 1st, 2nd, 4th, 8th … is emitted. The
+   * exception is the event `dropped`, which reports dropped rumors: it is always emitted, and its count is the total
+   * over all peers.
    */
   count(
     event:

@@ -1,4 +1,7 @@
-/** The relay's eviction policy for circuits, which applies when all slots are taken. Sans-I/O. */
+/**
+ * Chooses which circuit a relay closes to make room for a new caller, when it already has its maximum number of
+ * circuits. Sans-I/O.
+ */
 import { maxBy } from '../../base/util/fair-eviction.ts';
 
 /**

@@ -1,6 +1,7 @@
 /**
- * Wraps a connection so that it can pass from one listener to another without losing a message: from the relay protocol
- * to the secure channel or the circuit.
+ * Wraps a connection so that the handler of its incoming messages can be replaced without losing a message. A
+ * connection to or from a relay needs this: the code of the relay protocol reads it first, and then hands it over to
+ * the encrypted channel or, on the relay itself, to the code that forwards messages between the two peers.
  */
 import { assert } from '../../base/errors.ts';
 import type { Connection, ConnectionListener } from '../../transport/transport.ts';
@@ -73,7 +74,8 @@ export class TransferableConnection implements Connection {
 
   listen(listener: ConnectionListener): void {
     assert(this.#listener === undefined, 'a connection has one listener');
-    // Deferred, so that the listener is never called from within `listen`. Until then, messages queue in `#early`.
+    // Attach the listener in a microtask, so that its callbacks never run synchronously within this call of `listen`.
+    // Messages that arrive until then are buffered, and the listener gets those first.
     queueMicrotask(() => {
       for (let message = this.#early.shift(); message !== undefined && !this.#terminated; message = this.#early.shift())
         listener.onMessage(message);

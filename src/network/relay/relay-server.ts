@@ -20,8 +20,8 @@ import { StandbyConnection } from './standby-connection.ts';
 export type Carry = 'pals' | 'anybody' | false;
 
 /**
- * A reservation expires after this many keepalive intervals (one minute) in which its peer has had no connection to the
- * relay server, neither idle nor in a circuit.
+ * A peer's reservation expires once that peer has had neither a standby connection nor a circuit at this relay for this
+ * many keepalive intervals in a row, which add up to one minute.
  */
 const IDLE_ROUNDS = 3;
 /**
@@ -43,8 +43,10 @@ const SECRET_TIMEOUT_MS = 5_000;
  */
 const ANSWER_TIMEOUT_MS = 2_000;
 /**
- * A circuit that ends within this time may never have completed a handshake, so it lowers the priority that a busy
- * relay gives to callers from the same IP address range. The value is twice the handshake timeout.
+ * A full relay makes room for a caller by evicting a circuit from the IP address range that has the most. A circuit
+ * that ends within this time may never have completed a handshake, and is still counted against its caller's range for
+ * a while afterwards. Otherwise, a few ranges could fill the relay by closing and reopening circuits. The value is
+ * twice the handshake timeout.
  */
 const SHORT_CALL_MS = 10_000;
 
@@ -226,12 +228,14 @@ export class RelayServer {
       idleRounds: 0,
     };
     this.#calls.add(call);
-    // A web page's connection is accepted before the called peer answers, because a browser opens no other connection
-    // to this host while one is pending. If the called peer does not answer, the connection just closes.
+    // If the caller is a browser, accept its connection without waiting for the callee to accept the circuit, because a
+    // browser opens no other connection to this relay while one is still being established. If the callee then does not
+    // answer, the caller's connection is closed instead of refused.
     const mayAnswer = callee.waiting.length > 0 || !callee.isAway;
     const early = visitor.isPage === true && mayAnswer ? visitor.admit() : undefined;
     const standby = await this.#ringCallee(call);
-    // While the relay waited for the callee, the circuit may have been evicted, or the caller may have disconnected.
+    // Check again that the circuit can still be set up. While the relay waited for the callee to answer, it may have
+    // dropped this pending request to make room for another caller's, or the caller may have disconnected.
     const caller = standby !== undefined && this.#calls.has(call) ? (early ?? visitor.admit()) : undefined;
     if (standby !== undefined && caller !== undefined) {
       call.joined = new Circuit(caller, standby.connection, this.#clock, this.#limits, () => this.#ended(call));
@@ -275,8 +279,9 @@ export class RelayServer {
     const { callee, hostPrefix } = call;
     const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
     for (let tries = 0; tries < 2; tries += 1) {
-      // A caller is not kept waiting for a called peer that is offline. When that peer returns, it dials its callers
-      // itself, so circuits that had waited for it would only duplicate those links.
+      // Take one of the idle connections that the called peer holds open at this relay. If there is none, wait for a
+      // new one, unless that peer seems to be offline. When it comes back online, it dials the peers that were calling
+      // it anyway, so a call that had waited here would only produce a second connection between the same two peers.
       const standby = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
       if (standby === undefined || !this.#calls.has(call)) return standby;
       call.standby = standby;

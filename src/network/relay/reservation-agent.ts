@@ -1,6 +1,6 @@
 /**
- * The agent `carrier`, by which nodes request relay reservations from each other. Every node runs it, and other nodes
- * can only poke it.
+ * The agent through which nodes request relay reservations from each other. Every node runs it under the name
+ * `carrier`. Other nodes may send it requests (pokes), but may not subscribe to it.
  */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';
@@ -9,7 +9,10 @@ import type { PeerId } from '../../base/ids.ts';
 
 /** The name of the agent that requests and grants relay reservations. It is the same on every node. */
 export const RESERVATION_AGENT = 'carrier';
-/** The wire on which the node hands the agent each outgoing {@link ReservationRequest}. */
+/**
+ * The wire on which the node tells its own reservation agent to ask a relay for a reservation. Each fact on this wire
+ * is a {@link ReservationRequest}.
+ */
 export const RESERVE_WIRE = '/wish';
 
 const ASK = 'carry-ask';

@@ -54,8 +54,8 @@ export class StandbyConnection {
       this.#isIdentified = this.#port.identified(message);
       if (this.#isIdentified) return;
     } else if (this.#onAnswer !== undefined && message.length === 1 && message[0] === READY) {
-      // Stop reading the connection as relay protocol at once, because the next message may already belong to the
-      // circuit.
+      // The callee has accepted the caller, so its next message may already be data for that caller. Detach the
+      // listener that parses the relay's control messages at once, so that it does not consume that data.
       this.connection.handOver();
       return this.#onAnswer(true);
     }

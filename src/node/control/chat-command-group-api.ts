@@ -39,8 +39,10 @@ export interface ChatGroup {
   send(text: string): Promise<unknown>;
   invite(options: ChatInvite): Promise<string>;
   /**
-   * Changes the group's members, roles or mutes. A removal, or making somebody a reader, is not done while members are
-   * offline unless it is forced. The promise then resolves with the names of those members.
+   * Changes the group's members or roles, or mutes or unmutes a person. Offline members can prevent a removal, a
+   * demotion to reader or a change of owner, unless the caller overrides that check with the type `remove-now` or with
+   * `now: true`.
+   * @returns the names of the offline members that prevented the change; empty if the change was made
    */
   change(change: ChatChange): Promise<readonly string[]>;
   sendFile(path: string): Promise<unknown>;
@@ -191,7 +193,9 @@ export function updatesOf(group: Group): Observable<ChatUpdate> {
 
 function changesIn(latest: readonly Message[], history: readonly Message[]): readonly ChatUpdate[] {
   const pairs = latest.map((before) => [before, history.findLast(({ id }) => id === before.id)] as const);
-  // An upgrade to group protocol v3 replaces the group's whole history, which must not be shown as take-backs.
+  // A message that disappears from the history is normally reported as deleted by its author. If all recent messages
+  // disappear at once, assume instead that an upgrade to group protocol v3 has replaced the history, and report
+  // nothing.
   if (pairs.length > 1 && pairs.every(([, now]) => now === undefined)) return [];
   return pairs.flatMap(([before, now]): readonly ChatUpdate[] => {
     if (now === undefined) return before.from.me ? [] : [{ type: 'taken-back', ...before }];

@@ -45,9 +45,9 @@ export async function remoteConfig(
     if (refused !== undefined) throw refusal(peer, agent, refused);
   }
   let answer = await read(port, peer, topic, CONFIG_PATH);
-  // Fall back from the path that `withGossip` reserves for the config to the ordinary path `/config`. The settings of
-  // `hearsay up`, and the config of a topic under release 9ff840f, are served only there. It is tried second, because
-  // an app may use `/config` for something else.
+  // If the peer refuses `/~/gossip/config`, the path at which `withGossip` serves the config, try `/config`. Two kinds
+  // of config are served only at `/config`: the settings of the command `hearsay up`, and the config of a `node.join`
+  // topic on a node of release 9ff840f. That path is tried second, because an app may use it for something else.
   if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, UNRESERVED_PATH);
   if ('config' in answer) return answer.config;
   if (change !== undefined) return change;

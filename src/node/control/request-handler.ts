@@ -67,9 +67,12 @@ export interface PalRow extends PeerRow {
    */
   readonly acknowledged?: boolean;
   readonly lists: readonly string[];
-  /** The person's name in one of the user's groups. */
+  /**
+   * The display name that this pal has published in one of the groups that are open on this node, if there is such a
+   * group.
+   */
   readonly name?: string;
-  /** The ids of all devices, if there is more than one. */
+  /** The peer ids of all of this person's devices. Absent if the person has only one device. */
   readonly devices?: readonly PeerId[];
 }
 

@@ -9,7 +9,11 @@ import { peerId } from '../../base/ids.ts';
 import { orAway } from './remove-member.ts';
 
 export type RoleChange =
-  /** Sets a person's role. Making somebody a reader fails while members are offline, unless `now` forces the change. */
+  /**
+   * Sets a person's role. Demoting a person to a reader, who may not write, invalidates any messages of theirs that
+   * this device has not received. So the demotion fails while members who may have such messages are offline, unless
+   * `now` is true.
+   */
   | {
       readonly type: 'role';
       readonly person: string;
@@ -17,7 +21,11 @@ export type RoleChange =
       readonly now: boolean;
     }
   | { readonly type: 'inviters'; readonly inviters: Inviters }
-  /** Changes the owner. That fails while members are offline who may know of other roles, unless `now` forces it. */
+  /**
+   * Makes `person` the group's owner. Role changes that the current owner made on other devices are lost if this device
+   * has not received them. So the request fails while members who may have seen such changes are offline, unless `now`
+   * is true.
+   */
   | { readonly type: 'hand-over'; readonly person: string; readonly now: boolean }
   | { readonly type: 'take-over'; readonly now: boolean }
   | { readonly type: 'follow'; readonly person: string }

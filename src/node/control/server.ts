@@ -15,8 +15,9 @@ import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';
 
 /**
- * Loads the request handler on demand, since most nodes never get a request. It is at module level because `lazily`
- * retains its callback: a closure made inside a function could hold on to a node, and keep it from being
+ * Imports the code that handles requests on the control socket when it is first needed, since most nodes never get a
+ * request. Keep this at module level: the lazy-import helper `lazily` holds on to its callback for the life of the
+ * process, so a callback created inside a function could capture a hearsay node and keep it from being
  * garbage-collected.
  */
 const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
@@ -37,8 +38,9 @@ const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
 const MAX_WAITING = 1_000;
 
 /**
- * Opens the control socket of a directory. The caller must hold the directory's lock, because an existing socket is
- * replaced as the leftover of a killed process. It does not keep the process running.
+ * Opens the Unix socket on which the node that runs in `dir` takes requests from the `hearsay` command. The caller must
+ * hold the directory's lock, because any existing socket file is assumed to be left over from a killed process, and is
+ * replaced. The listening socket does not keep the process running.
  * @returns `undefined` on Windows, which has no such sockets
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for a path that is too long, `HEARSAY_LISTEN_FAILED`
  */

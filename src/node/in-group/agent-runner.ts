@@ -34,10 +34,10 @@ import type { AppMessage } from './app-message-codec.ts';
 import { TransactionalOutbox } from './outbox.ts';
 
 /**
- * The key under which the agent saves how many of the messages that it had handled were revoked, that is, stopped being
- * valid, as when their author is removed from the group. That count is part of the hash by which equal data are
- * deduplicated. Each revocation thus changes all hashes, so the data of a revoked message can be published again
- * without counting as a duplicate.
+ * The key of a saved counter: how many messages became invalid after the agent had handled them, as when their author
+ * was removed from the group. Messages with equal data are deduplicated by a hash, and this counter is one of its
+ * inputs. Each increment thus changes all hashes, so the data of an invalidated message can be published again without
+ * being dropped as a duplicate.
  */
 const REVOCATIONS = '/~/group/revocations';
 
@@ -50,7 +50,10 @@ export class GroupAgentRunner implements GroupRun {
   readonly #ruleOf: RuleOf;
   readonly #channel: AppLogView;
   readonly #session: string;
-  /** The sequence number of the last message that the agent has published since it started (its session). */
+  /**
+   * The sequence number of the last message that the agent has published. It counts from 0 again at each start of the
+   * agent.
+   */
   #number = 0;
   /**
    * The number of queued events that will tell the agent that a message which it has handled is no longer valid, as
@@ -114,17 +117,19 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Returns a task that compares the group's log with the saved list of messages that the agent has handled, and queues
-   * an event for each message that is new or no longer valid. The task runs as an event of the agent, so that no
-   * handler is halfway through a message.
+   * Returns a task that brings the agent in line with the group's message log. The task queues an event for each
+   * message that the agent has not handled yet, and for each handled message that is no longer valid, as when its
+   * author was removed from the group. The task itself waits in the agent's event queue, so it never runs while a
+   * handler is processing a message.
    */
   reset(): readonly Task[] {
     return [() => void this.#channel.queue(this.#reconcile())];
   }
 
   /**
-   * Returns the tasks that bring the agent in line with the group's log. They tell it of each message that it has
-   * handled and that is no longer valid there, and deliver each message that it has not handled yet.
+   * Returns the tasks that bring the agent up to date with the group's message log. Some tell the agent that a message
+   * which it handled earlier is no longer valid, as when its author was removed from the group. The others deliver the
+   * messages that the agent has not handled yet.
    */
   #reconcile(): readonly Task[] {
     const channel = this.#channel;
@@ -250,7 +255,10 @@ export class GroupAgentRunner implements GroupRun {
     return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
   }
 
-  /** The id of a message's mark and data in this device's seen-set, by which equal data count as one message. */
+  /**
+   * Computes the id under which this device's seen-set records a message. It is a hash that covers the message's mark
+   * (its type) and data, so a second message with the same content is treated as a duplicate.
+   */
   #seenId(mark: string, data: unknown, by: PeerId, { saved }: Bowl): RumorId {
     const author = this.#ruleOf(mark)!.signed === true ? by : null;
     const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);
@@ -259,11 +267,14 @@ export class GroupAgentRunner implements GroupRun {
 }
 
 /**
- * Builds a lookup that finds a handled message in the group's log, given its recorded identifier: the author's person,
- * the session (one start of the author's app) and a sequence number. The recorded person is outdated if the author's
- * device has since been linked to another person; the agent is then told that the message with the old identifier is no
- * longer valid, and gets it again under the new one. To find it in that case, the lookup falls back to session and
- * number alone, provided that only one device has a message with those.
+ * Returns a function that finds one of `messages` by its identifier. It supplies the content when an agent is told that
+ * a message which it has processed is no longer valid.
+ *
+ * An identifier consists of the author's person id, a session id (one for each start of the author's app) and a
+ * sequence number. The person id changes if the author's device is later linked to another person. The message then
+ * becomes invalid under its old identifier, and is delivered again under the new one. To find it by the old one, the
+ * function falls back to the session id and the number alone, provided that all messages which match those come from
+ * one device.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();

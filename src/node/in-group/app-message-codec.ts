@@ -1,8 +1,12 @@
 /**
- * Encodes an app's message as an entry of its group's log (docs/protocol/apps.md). The entry's data are `[mark, count,
- * data]`, where `count` is the Lamport timestamp of a replicated object's call, or else 0. So that release 9ff840f does
- * not show it as a chat message, the entry is formally an edit of the message `~<session>/<number>/<app>`, which never
- * exists. That release stores and forwards such an edit, and shows nothing.
+ * Encodes an app's message as an entry of its group's log (docs/protocol/apps.md). The entry's data are
+ * `[mark, count, data]`, where `count` is a Lamport timestamp if the message is a method call of a replicated object,
+ * and otherwise 0.
+ *
+ * Release 9ff840f would show an ordinary entry as a chat message. So the entry is encoded as an edit of a message that
+ * never exists, which that release stores and forwards but does not show. The id of the nonexistent message is
+ * `~<session>/<number>/<app>`: a random id that is new at each start of the app, the message's sequence number since
+ * that start, and the app's name.
  */
 import { HearsayError } from '../../base/errors.ts';
 import { APP_ENTRY } from '../../groups/messages/app-entry-log.ts';

@@ -1,9 +1,10 @@
 /**
- * Maps each device of a group to the person whose messages it writes. By the membership rules, a new device belongs to
- * a person only after two statements: the person's claim, and the device's `agree`. The device's messages can arrive
- * between the two. An app would then get them twice: first with the device as a person of its own, and again under the
- * real person. To avoid that, the claim alone is enough here. That gives the claimant no new power, because a device
- * that was admitted only by that person's claims agrees automatically. Sans-I/O.
+ * Maps each device of a group to the person to whom apps attribute its messages. By the membership rules, a new device
+ * belongs to a person only after two statements: the person's claim of the device, and the device's `agree`. If the
+ * device's messages arrived between the two, an app would get them twice: first with the device as a separate person,
+ * and again under the real person. To avoid that, this module attributes them to the person as soon as the claim
+ * arrives. That person gains nothing by this, because a device that was admitted only by that person's claims signs
+ * `agree` automatically anyway. Sans-I/O.
  */
 import { claimantOf, isUnanswered } from '../../groups/membership/grants.ts';
 import type { Grant } from '../../groups/membership/grants.ts';

@@ -1,7 +1,8 @@
 /**
- * The public facade of an app in a group. It has the same properties and methods as any app under `withGossip`. But its
- * pokes first wait until this device is admitted to the group, and resolve only once the group has the messages that
- * they published.
+ * The public handle of an app that runs inside a group. It has the same properties and methods as the handle of any app
+ * under `withGossip`, but `poke` differs in two ways. It first waits until this device has been admitted to the group.
+ * And if the app publishes a message while it handles the poke, the promise resolves only once the group has saved that
+ * message on this device.
  */
 import type { Observable } from 'rxjs';
 import type { AgentEvent, WrappedObject } from '../../base/agent.ts';

@@ -65,7 +65,8 @@ export class InGroupAppHost {
   around(agent: Agent): Agent {
     const channel = this.#channel;
     const group = { me: () => channel.me };
-    // Mutate the bowl: the host makes one for each event, and a copy would take as long as a small handler.
+    // Add the app's name and its group to the handler's context (the bowl) in place. That is safe, since the host
+    // creates a new bowl for each event. Copying the bowl would take as long as running a small handler.
     const there = (bowl: Bowl): Bowl => Object.assign(bowl, { agent: channel.app, group });
     const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
       audiences.set(bowl.run, (wrapped) => this.#begin(wrapped, there(bowl)));
@@ -111,8 +112,8 @@ export class InGroupAppHost {
 
   /** Resolves once the agent has handled all messages that the group has now. */
   async caughtUp(): Promise<void> {
-    // Wait for the agent's queue twice, because its first event after a start only queues the deliveries of the stored
-    // messages.
+    // Queue an empty task and wait for it, twice. Just after the agent starts, the first empty task may be behind the
+    // event that queues the group's stored messages for delivery. Only the second one is then behind those deliveries.
     await this.#queue([() => undefined]);
     await this.#queue([() => undefined]);
   }
@@ -135,15 +136,17 @@ export class InGroupAppHost {
           : unloggedRun(target, code, channel, bowl);
     this.run = run;
     this.#hasOtherPeople();
-    // An agent catches up with the group's log in a separate, queued event. A logged object needs no such event,
-    // because it replays that log in its first event.
+    // If the app is an agent, queue an extra event in which it receives the messages of the group's log that it has not
+    // handled yet. If the app is an object whose method calls are logged, no such event is needed: the object replays
+    // the calls in the group's log while it handles its first event.
     if (run instanceof GroupAgentRunner) void this.#queue(run.reset());
     return run;
   }
 
   /**
-   * Whether this device, or one that has written app messages, belongs to another person than at the last call of this
-   * method. That happens when a user links it as one of their own devices.
+   * Whether any device now belongs to a different person than at the previous call of this method, as happens when a
+   * user links an existing device to their others. It checks the local device, and every device that has written a
+   * message of this app.
    */
   #hasOtherPeople(): boolean {
     const [channel, before] = [this.#channel, this.#people];

@@ -21,17 +21,19 @@ export interface GroupCall extends OrderedCall {
 }
 
 /**
- * Describes the entries of one device that a snapshot of the object covers, which are the device's oldest in the
- * group's log of app messages: their count, the sequence number of the last one, the person to whom the device belongs,
- * and a fingerprint of which of them were void.
+ * Describes the part of one device's log that a snapshot of a replicated object includes. That part always consists of
+ * the device's oldest app entries. The fields are: the number of those entries; the sequence number of the last one;
+ * the person who owns the device; and a fingerprint of which entries are ignored (void) because that person had the
+ * read-only role when writing them. The snapshot is used only while all four still match the group's state.
  */
 type Prefix = readonly [length: number, number: number, person: PeerId, voids?: string];
 
 interface SavedSnapshot extends Snapshot {
   readonly log: string;
   /**
-   * For each device, how many of its first entries in the group's log the snapshot covers. The snapshot is the state
-   * after exactly the method calls in those entries, with duplicates applied once.
+   * For each device, the range of its entries in the group's log that this snapshot of the object includes. The range
+   * always starts at the device's oldest entry. The snapshot is the object's state after exactly the method calls in
+   * those entries, where a call that was logged twice is applied once.
    */
   readonly prefixes: Readonly<Record<PeerId, Prefix>>;
 }
@@ -41,10 +43,16 @@ interface Tail {
   readonly device: PeerId;
   readonly person: PeerId;
   readonly from: number;
-  /** The sequence number of the device's log entry that comes just before the first one in `entries`. */
+  /**
+   * The sequence number of this author's last app entry that a snapshot of the replicated object already covers, or 0
+   * if there is none. The field `entries` holds the author's entries after that number.
+   */
   readonly before: number;
   readonly entries: readonly Entry[];
-  /** The call in each entry; `undefined` if the entry is void or belongs to another app. */
+  /**
+   * For each log entry in `entries`, the method call on the replicated object that the entry records. `undefined` if
+   * the entry belongs to another app, or is void because its author has the read-only role `reader`.
+   */
   readonly calls: readonly (GroupCall | undefined)[];
 }
 
@@ -52,11 +60,13 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppLogView;
   /**
-   * The entries that the group's log had when the object's method calls were last read from it. A snapshot of the
-   * object records which entries it covers. It must record these and not the current ones, because the log may have
-   * grown while the replay awaited an asynchronous method. `undefined` while some applied calls are not in the log,
-   * because they wait to be appended again after a merge of groups. No snapshot is saved then, since it could not
-   * record those calls.
+   * The entries of the group's log, as they were when the logged object's method calls were last read for a replay.
+   * When a snapshot of the object is saved, this field tells which entries the snapshot covers. The current log cannot
+   * tell that, because it may have grown while the replay awaited an asynchronous method.
+   *
+   * It is `undefined` before the first read, and if the last read included calls that were made in a private group and,
+   * after a merge, have yet to be appended to the new group's log. No snapshot is saved then, since it would contain
+   * the effects of calls that are in no log entry.
    */
   #reading:
     { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
@@ -135,8 +145,10 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     const { by, count, mark: method } = message;
     const name = nameOf(message);
     const id = `${name}/${by}`;
-    // `key` identifies the method call on this device, and must never change. The user's own person id can change, when
-    // their private group is merged into a friend's. For the user's own calls, `key` therefore omits the person id.
+    // `key` identifies the method call on this device, and must never change. `id` is unsuitable for the user's own
+    // calls, because it contains the author's person id, and the user's person id can change: that happens when a group
+    // in which the user was alone is merged into a friend's group. For those calls, `key` therefore omits the person
+    // id.
     return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
   }
 

@@ -146,8 +146,9 @@ export class LoggedObjectRunner implements GroupRun {
   }
 
   /**
-   * Applies a local method call to the object, and rolls the object back if the method throws. The rollback happens
-   * here, and not later in `onFail`, so that the caller who gets the error never sees a half-applied call.
+   * Applies a local method call to the object, and rolls the object back if the method throws. The rollback finishes
+   * before the error is rethrown, so that the caller who gets the error never sees a half-applied call. The agent's
+   * error handler, `onFail`, would run too late for that.
    */
   #applyOwn(call: GroupCall, bowl: Bowl): MaybePromise {
     this.#pending = call;
@@ -182,8 +183,9 @@ export class LoggedObjectRunner implements GroupRun {
   }
 
   /**
-   * Returns the effect that emits another device's method call on `app.received$`. A call whose argument does not fit
-   * its schema is not emitted there: applying it causes the event `call-failed` instead.
+   * Returns the effect that tells the app, on its stream `app.received$`, that another device has called a method of
+   * the logged object. Returns no effect if the call's argument does not match the method's schema. The app learns of
+   * such a call from a `call-failed` event, when the object tries to execute it.
    */
   #received(call: GroupCall, { isFollowed }: Bowl): readonly Effect[] {
     if (isFollowed === false) return [];

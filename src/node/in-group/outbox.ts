@@ -62,8 +62,9 @@ export class TransactionalOutbox {
       if (this.#sizes.has(key)) this.#due.add(key);
       void this.flush();
     };
-    // The message may be appended to the group's log only after its save is on disk. To learn when that is, the agent
-    // sends itself the callback `committed` in a `deliver` effect, which the host performs only after the commit.
+    // The message may be appended to the group's log only once its copy in the outbox is on disk. The host performs an
+    // event's effects only after it has committed the event's writes. So the agent sends itself a fact that carries the
+    // function `committed`, and runs that function to append the message when the fact arrives.
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
       save(key, { ...message, bytes } satisfies UnsentMessage),
@@ -72,8 +73,8 @@ export class TransactionalOutbox {
   }
 
   /**
-   * Handles a failed event of the agent: the messages that it added were not saved, so they no longer count against the
-   * group's storage quota.
+   * Call this when an event of the agent has failed, which discards the event's writes. The messages that the event
+   * added to the outbox were never saved, so this stops counting their bytes against the group's storage quota.
    */
   failed(): void {
     for (const key of this.#sizes.keys()) if (!this.#saved.has(key)) this.#uncount(key);
@@ -92,8 +93,9 @@ export class TransactionalOutbox {
   }
 
   /**
-   * Appends to the group's log the messages whose copy in the outbox is on disk. Never rejects: a message that the
-   * group refuses stays in the outbox, and the app gets the event `not-sent`.
+   * An agent's outgoing messages are first saved with its state, as a transactional outbox. This appends those that
+   * have reached the disk to the group's message log. Never rejects: if an append fails, the message stays saved for a
+   * retry, and the app gets the event `not-sent`.
    */
   async flush(): Promise<void> {
     const keys = this.#isStopped ? [] : [...this.#due];
@@ -110,8 +112,8 @@ export class TransactionalOutbox {
   async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
     const appending = this.#channel.append(message);
-    // The size of the group's log now includes the message, so the outbox must not count it against the group's storage
-    // quota a second time.
+    // Subtract the message from the outbox's total of bytes that are waiting to be appended to the group's log. The
+    // size of that log now includes the message, which would otherwise count twice against the group's storage quota.
     this.#uncount(key);
     try {
       await appending;

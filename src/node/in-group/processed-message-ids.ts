@@ -37,8 +37,9 @@ export class ProcessedMessageIds {
   }
 
   /**
-   * Returns the effect that records messages as handled.
-   * @param names one or more messages, all of one person and session
+   * Returns the effect that saves the sequence numbers of messages that the agent has processed.
+   * @param names the identifiers of one or more messages. All must have the same author, and come from the same start
+   *   of that author's app (the field `session`)
    */
   add(names: readonly MessageName[]): Effect {
     const key = this.#keyOf(names[0]!);
@@ -72,9 +73,10 @@ export class ProcessedMessageIds {
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
     const key = `${HANDLED}${by}/${session}`;
-    // The numbers of processed messages are saved under a key that has their author's person id, or `me` if the author
-    // is the user. The exception is a key with the user's person id that already exists, which stays in use. It was
-    // saved before this device became one of that person's devices, when the messages were somebody else's.
+    // The sequence numbers of processed messages are saved under a key that contains their author's person id. For the
+    // user's own messages, the key contains `me` instead, because the user's person id can change. There is one
+    // exception: this device may have processed a person's messages, and later been linked as a device of that same
+    // person. The key with that person's id then exists already, and stays in use.
     return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

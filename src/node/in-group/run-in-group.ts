@@ -106,8 +106,9 @@ async function start(
     },
   });
   await host.caughtUp();
-  // `events$` replays the events of the app's start to late subscribers. Keep collecting those until the next turn, by
-  // when the caller has had a chance to subscribe.
+  // The app emits events while it starts, before the caller of this function can subscribe to `events$`. So those
+  // events are buffered, and replayed to each subscriber. Keep buffering until the next turn of the event loop, by
+  // which time the caller has had a chance to subscribe.
   nextTurn(() => (isEarly = false));
   const events$ = defer(() => concat(from([...early, ...status.warnings]), events));
   return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });

@@ -31,10 +31,11 @@ export interface BridgeOptions {
 export type BridgeEvent =
   | { readonly type: 'Crossed'; readonly to: string; readonly published: Published }
   /**
-   * A message did not cross the bridge. `no-hops`: it has travelled as far as its author allows. `too-large`: it
-   * exceeds the size limit of the destination topic. `failed`: the bridge's callback `filter` or `map` threw, the disk
-   * failed, or another network refused the message. For the other reasons, the destination topic declined to publish
-   * it; see {@link Published}.
+   * A message was not copied to the bridge's destination topic. `no-hops`: it has travelled as far as its author
+   * allows. `too-large`: it exceeds the size limit of the destination topic. `failed`: the bridge's callback `filter`
+   * or `map` threw, a disk write failed, or the destination is in an external network, such as libp2p's gossipsub,
+   * which refused the message. Any other `reason` is the one that the destination topic gave for not publishing the
+   * message, such as `overloaded`; {@link Published} lists them.
    */
   | {
       readonly type: 'Dropped';
@@ -274,7 +275,10 @@ function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boo
   });
 }
 
-/** Copies the result of `map`, which may reuse its buffer for the next message. */
+/**
+ * Copies the bytes returned by the app's callback that transforms bridged messages (the bridge's option `map`), because
+ * that callback may reuse its buffer for the next message.
+ */
 function copyOf(bytes: unknown): Uint8Array {
   if (isBytes(bytes)) return new Uint8Array(bytes);
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'map', rule: 'to return a Uint8Array', value: typeof bytes });

@@ -1,7 +1,7 @@
 /**
- * Serves a topic's gossip config at the path `/config` to the peers in this node's option `admins`. Peers of release
- * 9ff840f ask there for `hearsay config get --peer`. Later releases first ask at another path, which `withGossip`
- * reserves and serves for every app.
+ * Lets the peers listed in this node's option `admins` read a topic's gossip config, by subscribing to the path
+ * `/config`. The command `hearsay config get --peer` of release 9ff840f uses this path. In later releases, that command
+ * first tries a different path, at which `withGossip` itself serves the config of every app.
  */
 import { fact, refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Path } from '../../base/agent.ts';

@@ -36,7 +36,7 @@ export interface TopicsPort {
    * @returns for each neighbour, the messages still unacknowledged after `limits.closeTimeoutMs`
    */
   flush(name: string): Promise<ReadonlyMap<PeerId, number>>;
-  /** Pokes the agent, also while the node closes. */
+  /** Sends a request (a poke) to the local agent `name`. This works even while the node is closing. */
   poke(name: string, mark: string, data: unknown): Promise<void>;
   run(name: string, agent: Agent): Promise<TopicApp>;
   /** The peers that subscribe to the local agent `name`. */
@@ -67,8 +67,9 @@ export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDo
  */
 export interface TopicBacklog {
   /**
-   * Whether a bridge that has begun to close must still copy this message to its destination topic. False for one that
-   * this node sent after the bridge began to close.
+   * A bridge copies messages from this topic into another, and finishes copying the queued ones when it is asked to
+   * close. Returns whether it must still copy this message: false only if this node published the message after the
+   * bridge was asked to close.
    */
   has(message: TopicMessage): boolean;
   /**
@@ -86,11 +87,17 @@ export class SharedTopic {
   readonly #holders = new Set<object>();
   /** One entry for each bridge into this topic. */
   readonly #feeds = new Set<{ readonly source: SharedTopic }>();
-  /** Messages that the agent is publishing, with the result once there is one. */
+  /**
+   * The messages that the topic's agent has been asked to publish, by rumor id. A value is `undefined` until the agent
+   * reports the result of publishing that message.
+   */
   readonly #publishing = new Map<RumorId, Publication | undefined>();
   /** The pokes that ask the topic's agent to publish a message, and that it has not answered yet. */
   readonly #pokes = new Set<Promise<void>>();
-  /** Why the overlay dropped each neighbour, kept until its subscription ends and `NeighborDown` reports the reason. */
+  /**
+   * The reason why the HyParView overlay dropped each neighbour. It is stored until that neighbour's subscription to
+   * this topic ends, when the app receives it in a `NeighborDown` event.
+   */
   readonly #reasons = new Map<PeerId, string>();
   readonly #ready: Promise<TopicApp>;
   readonly #onClose: (closed: Promise<void>) => void;
@@ -171,9 +178,9 @@ export class SharedTopic {
   }
 
   /**
-   * Ends the use of the topic by one holder, such as a handle from `node.join`, and closes the topic if no holder is
-   * left. Even if the topic stays open, it waits for the neighbours to acknowledge this node's messages, which
-   * {@link release} does not.
+   * Drops one reference to this reference-counted topic, and closes the topic if it was the last. Unlike
+   * {@link release}, this waits for the neighbours to acknowledge this node's messages even if the topic stays open.
+   * @param holder the object that held the reference, such as a handle from `node.join`
    */
   async leave(holder: object): Promise<void> {
     this.#holders.delete(holder);
@@ -204,7 +211,10 @@ export class SharedTopic {
     return () => void this.#feeds.delete(feed);
   }
 
-  /** Resolves once the agent runs. Rejects with the errors of `node.run`. */
+  /**
+   * Resolves once the agent that gossips this topic's messages has started. Rejects with the error of `node.run` if it
+   * could not be started.
+   */
   async ready(): Promise<void> {
     await this.#ready;
   }
@@ -314,12 +324,15 @@ export class SharedTopic {
 
   async #close(): Promise<void> {
     const app = await this.#ready.catch(() => undefined);
-    // If the agent never started, its name may belong to another agent, which must not be touched.
+    // Flush and close the agent that runs this topic only if it started. If its start failed, a different agent may be
+    // running on this node under the same name, and the calls below, which find an agent by name, would act on that
+    // one.
     if (app !== undefined) {
       await this.#flush();
       this.#isEnding = true;
-      // Wait until the agent has emitted the messages that it received before the topic began to close, so that those
-      // which the app has not read can be saved for its next subscription.
+      // Wait until the topic's agent has passed all messages that arrived before the close began to this object's queue
+      // of unread messages. The next line saves that queue to disk, so that the app gets them when it joins the topic
+      // again.
       await this.#port.settled(this.name);
       await this.#hold(this.#inbox.close());
       await app.close();

@@ -21,7 +21,10 @@ export const MESSAGES = '/messages';
  * them first when the app next subscribes.
  */
 export const HOLD = 'hold';
-/** The refusal reason for a message that the agent has already sent or received. */
+/**
+ * The reason with which a topic's agent refuses a request to publish a message that it has already published or
+ * received.
+ */
 export const KNOWN = 'known';
 
 /** A message to publish. */
@@ -35,10 +38,10 @@ export interface PublishRequest {
 const HELD = 'held/';
 
 /**
- * Creates a topic's agent. Its gossip config has the highest hop limit, because each author sets the limit of its own
- * messages.
- * @param isEnding whether the topic is closing, and its local subscriptions get nothing new. From then on, the agent
- *   saves each received message for a later local subscription, instead of emitting it
+ * Creates the agent that runs a topic of `node.join`. Its gossip config allows the maximum number of hops, because each
+ * author sets the hop limit of its own messages.
+ * @param isEnding returns true once this node is closing the topic, and the app gets no more messages from it. From
+ *   then on, the agent saves each received message, and delivers it when the app next subscribes to the topic
  */
 export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
   let late = 0;
@@ -46,9 +49,10 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
     open: { paths: [CONFIG_PATH] },
     onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
     onPoke: ({ mark, data }, bowl) => {
-      // A closing topic saves the messages that the app has not read, each with a sort key, and emits them in that
-      // order when the app next subscribes. The messages in this poke get negative keys, because they are older than
-      // those that arrive during the close, which get positive ones.
+      // When a topic closes, it sends its agent a poke with the mark `HOLD`, which contains the received messages that
+      // the app has not read. Save each under a number: when the app next subscribes, they are emitted in ascending
+      // order of those numbers. The numbers here are negative, so that these messages come before newer ones that
+      // arrive while the topic is closing, which are saved under positive numbers.
       if (mark === HOLD)
         return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
       return mark === SAY ? publishOnce(data as PublishRequest, bowl) : refuse('not-open');

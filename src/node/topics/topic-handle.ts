@@ -75,8 +75,8 @@ export class TopicHandle implements Topic {
       false,
     );
     const { accepted, sent, refused, passed } = published;
-    // If the message was published but there was no neighbour, wait for the first one, which receives recent messages
-    // on subscribing.
+    // If the message was published while this node had no neighbour in the topic, wait for the first neighbour. That
+    // peer will still get the message, because a new subscriber is sent the topic's recent messages.
     return accepted && !passed && sent.length + refused.length === 0
       ? { ...published, sent: await this.#shared.firstNeighbors() }
       : published;
@@ -109,8 +109,8 @@ export class TopicHandle implements Topic {
   }
 
   /**
-   * The messages that the topic's agent has queued but not yet emitted, for a bridge that must copy them before it
-   * closes.
+   * The topic's messages that this node has queued but not yet delivered to the app. A bridge from this topic into
+   * another uses this to finish copying those messages before it closes.
    */
   backlog(): TopicBacklog | undefined {
     return this.#shared.backlog();
@@ -125,7 +125,7 @@ export class TopicHandle implements Topic {
     return this.#shared.feedFrom(source.#shared);
   }
 
-  /** For bridges: emits when this handle leaves. */
+  /** Emits when this handle leaves its topic. A bridge that copies messages from or to the topic then closes. */
   get ended$(): Observable<void> {
     return this.#ended;
   }

@@ -16,7 +16,10 @@ import { rumorId } from '../../marks/rumor-format.ts';
 
 export interface TopicContent {
   readonly bytes: Uint8Array;
-  /** 16 random bytes. Without a nonce, equal bytes are one message. */
+  /**
+   * 16 random bytes that make the message unique. Without a nonce, messages with the same content get the same id, and
+   * all but the first are dropped as duplicates.
+   */
   readonly nonce: Uint8Array | undefined;
 }
 

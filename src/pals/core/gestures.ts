@@ -28,7 +28,10 @@ export interface SentGesture extends Gesture {
 export interface Hello {
   /** The random id of the sender's database. If it differs from the last one received, the sender has lost its data. */
   readonly incarnation: string;
-  /** The last `hey` or `bye` that the sender made to the receiver. */
+  /**
+   * The last `hey` or `bye` that this message's sender addressed to its receiver, to say that it added or dropped the
+   * receiver as a pal. `null` if there is none.
+   */
   readonly mine: Gesture | null;
   /** The timestamp (`seq`) of the last `hey` or `bye` that this `Hello`'s sender has received from the other peer. */
   readonly held: number | null;
@@ -56,16 +59,18 @@ export function isCredible(seq: number, nowMs: number): boolean {
 }
 
 /**
- * The timestamp of a new `hey` or `bye`: the current time, or `last` plus one if that is higher and at most
- * {@link MAX_AHEAD_MS} ahead.
+ * The timestamp for a new `hey` or `bye` to a peer. It is the current time, raised if necessary to exceed `last`, the
+ * timestamp of the previous gesture to that peer. It is not raised if that would put it more than {@link MAX_AHEAD_MS}
+ * ahead of this node's clock.
  */
 export function nextSeq(last: number | undefined, nowMs: number): number {
   return last !== undefined && isCredible(last + 1, nowMs) ? Math.max(last + 1, nowMs) : nowMs;
 }
 
 /**
- * Compares a received `hey` or `bye` with the last one stored from that peer. `same`: a retransmission, which is
- * acknowledged again.
+ * Compares a received `hey` or `bye` with the last one stored from the same peer, by the sender's timestamps.
+ * @returns `newer` if it replaces the stored one; `same` if it is a retransmission of that one, and is to be
+ *   acknowledged again; `stale` if it is out of date; `clock-skew` if its timestamp is too far in the future
  */
 export function compare(
   held: Gesture | null,

@@ -35,8 +35,8 @@ export class PalsCore {
   #nowMs = 0;
 
   /**
-   * @param saved the friendship records from before a restart: for each peer, the record of its last `Save` effect,
-   *   unless a `Forget` effect followed
+   * @param saved the friendship records from before a restart. This core emits a `Save` effect to store a peer's
+   *   record, and a `Forget` effect to delete it. Pass the latest record of each peer, unless it was deleted
    */
   constructor(options: PalsOptions, saved: Iterable<readonly [PeerId, PalRecord]> = []) {
     this.#options = options;
@@ -121,8 +121,9 @@ export class PalsCore {
     if (from === this.#options.self) return this.#refuse('self');
     const wasReset = this.#wasReset(from, incarnation);
     if (wasReset) this.#onReset(from);
-    // The `Hello` repeats the peer's last `hey` or `bye`, in its field `mine`. If this node refuses that message, it
-    // does not say so here: the peer learns the reason when it retransmits the `hey` or `bye` separately.
+    // The field `mine` of a peer's `Hello` message repeats the last gesture (`hey` or `bye`) that the peer sent to this
+    // node. If this node refuses the repeated gesture, it sends no refusal here. The peer also retransmits the gesture
+    // as a separate message, and gets the refusal and its reason in reply to that one.
     if (mine !== null) this.#accept(from, { ...mine, incarnation }, false);
     if (this.#table.has(from) && this.#table.of(from).incarnation !== incarnation)
       this.#table.put(from, { ...this.#table.of(from), incarnation });
@@ -165,8 +166,9 @@ export class PalsCore {
     const record = this.#table.of(peer);
     const { mine, lists } = record;
     if (held !== null && held > (mine?.seq ?? -1) && isCredible(held, this.#nowMs)) {
-      // The peer has a newer `hey` or `bye` than this node remembers sending, so this node was restored from a backup.
-      // A new one must outrank the forgotten ones.
+      // The peer has a newer `hey` or `bye` from this node than this node remembers sending, so this node was restored
+      // from a backup. Send a new `hey` or `bye` with a higher sequence number than the peer's copy, so that it
+      // supersedes that copy.
       return this.#gesture(peer, lists === null ? 'bye' : 'hey', held);
     }
     if (mine === null) return;
@@ -199,7 +201,8 @@ export class PalsCore {
 
   /**
    * Stores a peer's `hey` (it added this node) or `bye` (it dropped this node), or returns why the message is refused.
-   * @param isReset the peer has lost its data, so the message is not compared with the peer's previous one
+   * @param isReset true if the peer has lost its database. This skips the usual check that the message is newer than
+   *   the last `hey` or `bye` stored for that peer
    */
   #accept(from: PeerId, { kind, seq, incarnation }: SentGesture, isReset: boolean): GestureRefusal | undefined {
     if (from === this.#options.self) return 'self';

@@ -39,7 +39,7 @@ export interface BroadcastPort {
   join(changed: (type: 'up' | 'down', peer: PeerId) => void): () => void;
   /** Asks the peer to become a neighbour in the topic's HyParView overlay. */
   seek(peer: PeerId): void;
-  /** Requests a call of {@link Broadcast.serve} at the end of the next turn. */
+  /** Schedules a call of {@link Broadcast.serve}, which sends the frames that are due, for the end of the next turn. */
   scheduleTurn(): void;
   /**
    * The app's handle on this broadcast. `isFollowed` says whether the app listens for the reports about each published,
@@ -119,7 +119,11 @@ export class Broadcast {
     });
   }
 
-  /** Joins the overlay and subscribes to pals. Call this method after incoming watches are routed to this broadcast. */
+  /**
+   * Joins the topic's overlay, subscribes to the topic at this node's pals, and re-evaluates the subscription requests
+   * that this node refused earlier. Call it only after registering this object as the handler of peers' subscription
+   * requests for the topic.
+   */
   start(): void {
     const { peers, wireName, join, pals } = this.#port;
     this.#leave = join((type, peer) => {
@@ -137,8 +141,8 @@ export class Broadcast {
   }
 
   /**
-   * Asks a peer to become a neighbour in the overlay, and dials it if needed. If the peer is connected but has not
-   * opened the topic yet, it makes the same request to this node once it opens the topic.
+   * Asks a peer to become a neighbour in the topic's overlay, and dials it if needed. A connected peer that has not
+   * opened the topic yet remembers the request. Once it opens the topic, it asks this node to become its neighbour.
    */
   seek(peer: PeerId): void {
     if (!this.#isClosed && !this.#subscribers.has(peer)) this.#port.seek(peer);
@@ -221,8 +225,9 @@ export class Broadcast {
       if (!this.#isClosed) this.#events.neighbourDown(peer);
     });
     this.#events.neighbourUp(peer);
-    // A peer that closes the topic kicks its subscribers. Its new watch shows that it has opened the topic again, so
-    // resubscribe without waiting for the retry timer.
+    // This peer has just subscribed to the topic at this node. If it had earlier ended this node's subscription, as a
+    // peer does when it closes the topic, then it has opened the topic again. So resubscribe to it now, without waiting
+    // for the retry timer.
     if (this.#kicked.has(peer)) this.#subscribeTo(peer);
   }
 
@@ -257,7 +262,8 @@ export class Broadcast {
 
   #subscribeTo(peer: PeerId): void {
     const { peers, wireName, clock } = this.#port;
-    // For a peer that ended this node's subscription, `#subscriptions` holds a retry timer, which `end` cancels.
+    // If the peer has kicked this node's previous subscription, a timer to resubscribe is stored in that subscription's
+    // place. Cancel the timer, since this call subscribes now.
     if (this.#kicked.delete(peer)) this.#subscriptions.get(peer)?.end();
     const watch = peers.watch(peer, wireName, RUMORS_PATH, {
       acked: (refused) => {

@@ -22,7 +22,10 @@ export interface DurableValuesPort {
  * reloaded from disk, and these callbacks report how that ended.
  */
 export interface DurableValuesEvents {
-  /** The values were reloaded from disk, so uncommitted changes are gone. */
+  /**
+   * Called when a write to the journal has failed with the error `cause`, and the saved values have been reloaded from
+   * disk. Changes that had not been committed are lost.
+   */
   reloaded(cause: Error): void;
   /** Called if the saved values cannot be reloaded from disk after a failed write. No further attempt follows. */
   gaveUp(error: HearsayError): void;

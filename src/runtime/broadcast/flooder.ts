@@ -129,8 +129,9 @@ class Neighbour {
    */
   knowsNoAcks = false;
   /**
-   * The peer's last Ack said that it needs no acknowledgements itself ({@link NO_ACKS}). Once this node has told the
-   * peer the same (`knowsNoAcks`), it stops sending Acks to the peer.
+   * True if the peer's last Ack had the flag {@link NO_ACKS}, which says that the peer does not need its messages
+   * acknowledged. This node stops sending Acks to such a peer, but only after it has sent one with the same flag, so
+   * that the peer can stop, too.
    */
   needsNoAcks = false;
   /**
@@ -160,24 +161,26 @@ class Neighbour {
 /** Message ids retained for deduplication (our choice). */
 const MAX_MESSAGES = 8_192;
 /**
- * Encoded messages stay in memory to answer Wants, and to be sent once a full link has room again. The newest 256
- * always stay. More may stay, up to {@link MAX_QUEUED}, while all fit into 1 MiB, so that a burst of small messages is
- * not evicted before it is forwarded (our choice).
+ * The number of newest encoded messages that always stay in memory, to be sent when a peer requests them or when a
+ * congested link drains. Older ones stay too, as long as the total is at most {@link MAX_QUEUED} messages and 1 MiB, so
+ * that a burst of small messages is not evicted before it is forwarded (our choice).
  */
 const MAX_RECORDS = 256;
 const MAX_RECORD_BYTES: number = 1_024 * 1_024;
 /** The most messages queued for one peer. A slower peer misses the oldest (our choice). */
 const MAX_QUEUED = 2_048;
 /**
- * How long an Offer is delayed when the peer probably gets the message from its author. `MAX_LAZY` is how many such
- * Offers may wait for one peer: fewer than the messages that stay in memory, so that a Want for them can still be
- * served (our choice).
+ * `LAZY_MS` is how long this node delays the Offer of a message to a peer that has its own link to the message's
+ * author, and so probably gets the message directly. The delay ends early once `MAX_LAZY` Offers are waiting for that
+ * peer. That is fewer than the number of recent messages that this node keeps in memory, so it still has an offered
+ * message when the peer requests it (our choice).
  */
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
 /**
- * The longest that a Receipt waits for another frame to piggyback on (our choice). Other members delay their Offers of
- * a message by 1 s, and need not send them once they learn of the Receipt. So it waits only half that time.
+ * The longest that a Receipt waits for another frame to piggyback on, in ms (our choice). The other members wait 1 s
+ * before they send an Offer of the same message to this node. They cancel that Offer if the message's author tells
+ * them, in a Delivered record, that it has this node's Receipt. Waiting only half a second leaves time for that.
  */
 export const RECEIPT_MS = 500;
 /**
@@ -241,8 +244,9 @@ export class Flooder {
       knowsNoAcks: false,
     });
     if (!isSubscribedTo) for (const { linkedAuthors } of this.#neighbours.values()) linkedAuthors.delete(peer);
-    // An unanswered Want may have gone to this peer, whose subscription has just changed. So expire all Wants now: each
-    // missing message is then requested from the next peer that offered it.
+    // This node may have requested a message from this peer with a Want, and the reply may never come now that the
+    // subscription to the peer has begun anew or ended. So make all unanswered Wants time out at once. Each missing
+    // message is then requested from the next peer that offered it.
     for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
     this.#forgetIfUnused(peer);
   }
@@ -276,7 +280,10 @@ export class Flooder {
     return true;
   }
 
-  /** Makes the next {@link serve} send the queued Receipts, without waiting for a frame to piggyback on. */
+  /**
+   * Makes the queued Receipts due at once, so that the next call of {@link serve}, which sends all due frames, includes
+   * them. Normally a Receipt waits a while, in case it can share a frame with other data.
+   */
   hurryReceipts(): void {
     for (const neighbour of this.#neighbours.values()) neighbour.recordsDueMs = 0;
   }
@@ -328,8 +335,9 @@ export class Flooder {
       if (neighbour === undefined || neighbour.asked.length >= MAX_QUEUED)
         throw new RangeError('wants more than it was offered');
       neighbour.asked.push(reader.id);
-      // The peer did not get this message from its author, so its link to the author may be down. Stop delaying Offers
-      // of that author's messages to the peer.
+      // This node delays its Offers to a peer that probably gets the message directly from the author. But this peer
+      // had to request the message here, so its link to the author may be down. From now on, offer it that author's
+      // messages without that delay.
       const { author } = this.#messages.get(readHex(reader.bytes, reader.idAt, HALF_ID_BYTES)) ?? {};
       if (author !== undefined) neighbour.linkedAuthors.delete(author);
     }

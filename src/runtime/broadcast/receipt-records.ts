@@ -17,8 +17,9 @@ export const DELIVERED = 7;
 /** Flag of an Ack: its sender understands the two record kinds of delivery receipts, Receipt and Delivered. */
 export const READS_RECEIPTS = 2;
 /**
- * Flag of a Receipt: it was sent without delay, because its sender had sent no other Receipt for a second. Only such
- * Receipts make an author tell its neighbours who has the message (a Delivered record).
+ * Flag of a Receipt: it was sent at once, and not held back to share a frame with other records. A node sets the flag
+ * if it has sent no other Receipt for a second. Only Receipts with this flag make the author of a message send a
+ * Delivered record, which tells the author's neighbours who has that message.
  */
 export const PROMPT = 1;
 /**
@@ -33,7 +34,7 @@ const PEER_BYTES = 32;
  * with the frame.
  */
 export interface RecordBody {
-  /** The first half of a rumor's id, in hex. */
+  /** The first 16 bytes of the 32-byte id of the rumor that this Receipt or Delivered record is about, in hex. */
   readonly id: string;
   readonly rest: Uint8Array;
 }

@@ -22,9 +22,10 @@ export interface Checkpoint {
    */
   readonly privateTo: number;
   /**
-   * The number of peer indexes (columns of the rumor table) that were in use. The table records each rumor's sender as
-   * such an index. Recovery anonymises the senders whose index no longer belongs to a known peer, and has to check only
-   * the indexes below this number.
+   * An upper bound on the peer indexes (columns of the rumor table) in use when the checkpoint was taken. The table
+   * stores each rumor's sender as such an index. After a restart, an index may no longer belong to any known peer, and
+   * recovery then replaces it in the rumors with a placeholder for an unidentified sender. It has to check only the
+   * indexes below this number.
    */
   readonly columns: number;
   /**
@@ -34,7 +35,7 @@ export interface Checkpoint {
   readonly offset: number;
 }
 
-/** The byte range in the journal of one part: the entries that a topic wrote in one turn. */
+/** The byte range in the journal that holds the entries which one topic wrote in one turn of the event loop. */
 export interface Span {
   readonly position: number;
   readonly length: number;

@@ -45,7 +45,10 @@ export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicP
   };
 }
 
-/** Lists the future recipients of a rumor that proxy passing still delays: all subscribers and offline pals. */
+/**
+ * For delivery diagnostics, lists the peers that will get a rumor once its proxy passing ends and it is flooded: all
+ * subscribers, and the offline pals for whom this node retains rumors.
+ */
 export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
   const listeners = [...peers.all()].filter(({ isSubscriber: isTold, isDurable: isOwed }) => isTold || isOwed);
   return listeners.map(({ id, isSubscriber: isTold }) => ({
@@ -78,8 +81,10 @@ function stateAt(
   const hops = told === 0 ? {} : { hops: told - 1 };
   if (rumors.isReceivedFrom(slot, column) || rumors.source[slot] === column + 1) return { state: 'had', ...hops };
   if (told > 0) return { state: rumors.isSettled(slot, column) ? 'has' : 'sent', ...hops };
-  // The journal does not record which peer had which rumor before a restart. So infer it: the peer has the rumor if the
-  // rumor could be forwarded, and lies between the start of the peer's subscription and its saved cursor.
+  // The journal does not record which peer had which rumor before this node restarted, so infer it. Assume that the
+  // peer has the rumor if three things hold: the rumor was logged after the peer subscribed, the peer's cursor as
+  // restored from disk has reached it, and this node was free to forward it (it has hops left, passed validation, and
+  // is not being delayed by proxy passing).
   const number = rumors.numbers[slot]!;
   return number > since && number <= restoredTo && rumors.reach[slot]! > 0 && rumors.hold[slot] === Hold.none
     ? { state: 'has' }

@@ -108,9 +108,9 @@ export interface ExchangeConfig extends LogConfig, SenderConfig {
 }
 
 /**
- * When a duplicate gives a rumor more hops, the rumor is offered to peers again after this delay. The delay batches
- * such Offers, because each batch rescans the topic's log for every peer. Only the newest `MAX_EXTENDED` rumors are
- * offered again.
+ * When a duplicate of a rumor arrives with more hops left than the earlier copies, the rumor can travel further, so it
+ * is offered to peers again after this delay. The delay batches such Offers, because each batch rescans the topic's log
+ * for every peer. Only the newest `MAX_EXTENDED` rumors of that log are offered again.
  */
 const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
@@ -156,7 +156,7 @@ export class Exchange<Rumor extends RelayTerms> {
   #nowMs = 0;
   /** The app's cursor: it has handled every rumor up to this number. */
   #handed = 0;
-  /** The number of the rumor that the app is handling; 0 if there is none. */
+  /** The position, in the topic's numbered log, of the rumor that the app is handling now; 0 if there is none. */
   #delivering = 0;
   /**
    * A duplicate can raise a rumor's remaining hops, and the rumor must then be offered to peers again. This field is
@@ -205,12 +205,14 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Recovers from a part (one turn's journal entries) that begins with a checkpoint. Call this in place of
-   * {@link restore} for that part and all before it.
-   * @param part the exchange takes ownership of these bytes
-   * @param span the part's location. `offset` is the total size of the parts before it
-   * @param spans the locations of all parts, in order
-   * @returns `false` if the checkpoint is malformed, or its table is too large. Then nothing has changed
+   * Recovers the topic's state from a checkpoint, a snapshot of the rumor table in the journal. Recovery reads the
+   * journal in parts, each with the entries that this topic wrote in one turn. Call this for a part that begins with a
+   * checkpoint, instead of replaying that part and all earlier ones with {@link restore}.
+   * @param part the bytes of that part. The exchange takes ownership of them
+   * @param span the part's byte range in the journal. `offset` is the total size of this topic's earlier parts
+   * @param spans the byte ranges of all of this topic's parts in the journal, in order
+   * @returns `false` if the checkpoint is malformed, or its rumor table is larger than this topic allows. Then nothing
+   *   has changed
    */
   resume(part: Uint8Array, span: Span & { readonly offset: number }, spans: readonly Span[]): boolean {
     const fits = this.#log.resume(part, span.offset, spans);
@@ -219,9 +221,10 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Replays one part, which holds the journal entries of one turn. Call it for all parts, oldest first, before any
-   * other method.
-   * @param position the part's position in the journal
+   * Rebuilds the exchange's state after a restart, by replaying the entries that it wrote to the journal in one turn.
+   * Call it for each turn, oldest first, before any other method.
+   * @param part the encoded journal entries of that turn
+   * @param position the position of those bytes in the journal
    */
   restore(part: Uint8Array, position: number): void {
     const rumors = this.#rumors;
@@ -268,7 +271,11 @@ export class Exchange<Rumor extends RelayTerms> {
     return this.#rumors.last;
   }
 
-  /** Moves the app's cursor back, because the app restarts from its saved state. */
+  /**
+   * Resets the app's cursor in the topic's log when the app restarts from its saved state, so that later rumors are
+   * delivered to it again.
+   * @param handed the number of the last rumor that counts as delivered to the app
+   */
   rewind(handed: number): void {
     this.#handed = handed;
     this.#delivering = 0;
@@ -294,7 +301,10 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#forgetIfUnused(peer);
   }
 
-  /** Sets whether the rumors from now on are open to any subscriber (`tell: 'anybody'`). */
+  /**
+   * Sets whether the topic's policy is `tell: 'anybody'`, under which any peer may receive its rumors. This applies
+   * only to rumors that are logged from now on.
+   */
   set isPublic(isPublic: boolean) {
     this.#log.isPublic = isPublic;
   }
@@ -366,12 +376,13 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Publishes a rumor. Rumors are content-addressed, so publishing one again can only give it more hops.
+   * Publishes a rumor. A rumor's id is the hash of its content, so publishing the same rumor again adds no second one,
+   * and can only raise its remaining hops.
    * @param id at least the first 16 bytes of the rumor id
    * @param reach the hops that the rumor may travel, 1 to 15
-   * @param by the origin: `us` is this node's app, and `somebody` a peer that is no longer known. Rumors of any origin
-   *   but `us` are also handed to the app
-   * @param isHidden the rumor must be indistinguishable from a forwarded one
+   * @param by where the rumor came from: a peer, `'us'` for this node's app, or `'somebody'` for a peer whose identity
+   *   this node no longer has. Unless the rumor came from this node's app, it is also delivered to that app
+   * @param isHidden whether peers must be unable to tell this rumor from one that this node merely forwards
    * @returns whether the rumor is new
    */
   publish(
@@ -513,9 +524,10 @@ export class Exchange<Rumor extends RelayTerms> {
     if (log.sinceCheckpoint < leastRumors || this.hasUnwritten || checkpointBytes(this.#rumors.capacity) > maxBytes)
       return false;
     log.checkpoint(this.#peers.columns);
-    // Two cursor entries follow the checkpoint for each pal. The first holds the rumor number at which the pal's
-    // subscription began (`since`), because recovery interprets a pal's first entry that way. The second holds the
-    // pal's current cursor.
+    // After the checkpoint, write two journal entries with a cursor for each pal whose subscription outlives its link.
+    // Recovery after a restart reads a pal's first such entry as the position in the rumor log at which the pal
+    // subscribed, so this loop writes that position. The calls after the loop write the second entry, with the pal's
+    // current cursor.
     for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
       if (isOwed) log.entries.cursor(id, column, since);
     this.markCursorsUnsaved();
@@ -669,7 +681,11 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#wanted.offered(from, record, hops, this.#nowMs);
   }
 
-  /** Frees room in the table of missing rumors, by disconnecting the peer with the most offers of missing rumors. */
+  /**
+   * Frees room in the table of rumors that peers have offered, but that this node has not received yet. It disconnects
+   * the peer with the most Offers whose rumors are not yet on this node's disk, or throws if that peer is `from`, the
+   * sender of the current Offer.
+   */
   #makeRoom(from: Peer): void {
     let most = from;
     for (const peer of this.#peers.all()) if (peer.openCount > most.openCount) most = peer;
@@ -680,8 +696,9 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /** Handles a duplicate: the peer sent or offered a rumor that is already in the topic's log. */
   #onCopy(from: Peer, slot: number, hops: number): void {
-    // Under proxy passing, a periodic sweep erases from RAM which peers sent each rumor. If it has already passed this
-    // rumor, move it back, so that it erases this new sender too.
+    // With proxy passing, the node hides authors by periodically erasing from RAM which peers sent each rumor.
+    // `#forgotten` is the rumor number up to which that has been done. Lower it to below this rumor's number if
+    // necessary, so that the next erasure also covers the peer that sent this duplicate.
     this.#forgotten = Math.min(this.#forgotten, this.#rumors.numbers[slot]! - 1);
     this.#peers.countCopy(from, slot);
     this.#noteSender(from, slot, hops, true);
@@ -717,8 +734,8 @@ export class Exchange<Rumor extends RelayTerms> {
     );
     this.#rumors.unread[slot] = rumor;
     // If this node had to request the rumor, its own subscribers may already have it, so they should get an Offer
-    // instead of the whole rumor. Large rumors always go out as Offers. A small one does if it passes through the queue
-    // of delayed rumors, so it is put there, even with a delay of 0 ms.
+    // instead of the whole rumor. Large rumors always go out as Offers, and so does any rumor whose forwarding was
+    // scheduled with a delay. So a small requested rumor is scheduled that way too, even if its delay is 0 ms.
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;
@@ -780,8 +797,9 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Acknowledges rumors that are on disk, and sends Wants for offered ones.
-   * @param isFree another frame is leaving, on which the Ack can piggyback
+   * Sends a peer a Want for each rumor that it offered and this node needs, and, if one is due, an Ack for the peer's
+   * rumors that are now on this node's disk.
+   * @param isFree true if another frame is being sent to this peer anyway, so that an Ack can piggyback on it
    */
   #reply(to: Peer, mayAck: boolean, isFree: boolean): void {
     const ack = mayAck ? to.ack(this.#log.written, this.#nowMs, isFree || to.asks.length > 0) : undefined;
@@ -834,8 +852,9 @@ export class Exchange<Rumor extends RelayTerms> {
 
   #saveCursors(): void {
     for (const peer of this.#peers.all()) {
-      // If a duplicate has given a rumor more hops, the rumor must be offered to peers again, even after a restart. So
-      // each pal's saved cursor stays before that rumor.
+      // When a duplicate of a rumor arrives with more hops left than the first copy, the rumor must be offered to peers
+      // again, even if the node restarts first. So the cursor that is saved for each pal must stay before the oldest
+      // rumor that still has to be offered again.
       const cursor = Math.min(peer.cursor, this.#extendedFrom - 1);
       if (peer.hasMoved(cursor)) this.#log.entries.cursor(peer.id, peer.column, (peer.savedCursor = cursor));
     }

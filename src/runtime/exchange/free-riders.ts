@@ -27,7 +27,7 @@ const ENOUGH = 3;
 
 export interface Contribution<Neighbour> {
   readonly neighbour: Neighbour;
-  /** The rumors that the neighbour has sent so far, including duplicates. */
+  /** How many rumors the neighbour has sent to this node so far, including duplicates. */
   readonly brought: number;
   /** A pal is never reported as a free rider. */
   readonly isPal: boolean;
@@ -44,9 +44,11 @@ export class FreeRiderDetector<Neighbour> {
   #nextMs = -Infinity;
 
   /**
-   * @param heard the number of new rumors received so far
+   * Finds the free riders: neighbours that forward almost no rumors to this node. Pals are never reported.
+   * @param heard the number of new rumors that this node has received so far, from all peers together
    * @param all lists the neighbours, oldest first. Called at most once a minute
-   * @returns the neighbours that forward almost nothing, but none while at least three others (`ENOUGH`) do forward
+   * @returns the free riders. The list is empty if at least three neighbours (`ENOUGH`) do forward rumors, or if the
+   *   last check was less than a minute ago
    */
   find(nowMs: number, heard: number, all: () => readonly Contribution<Neighbour>[]): readonly Neighbour[] {
     if (nowMs < this.#nextMs) return [];

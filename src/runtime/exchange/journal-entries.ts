@@ -1,29 +1,31 @@
 /**
- * Encodes and decodes a topic's entries in the journal (the write-ahead log). The entries of one turn form a part.
- * Rumors have their wire layout, and stay in RAM inside the part's buffer, so one copy of a rumor serves the journal,
- * the log and every frame.
+ * Encodes and decodes a topic's entries in the journal (the write-ahead log). The entries of one turn are encoded into
+ * one buffer, called a part. A rumor's entry has the same layout as on the wire, and stays in RAM inside that buffer.
+ * So one copy of a rumor serves the journal, the topic's log of rumors, and every frame that forwards it.
  *
- *     0  u8   kind
- *     1  u8   Rumor and Offer: the hops that the rumor has left at this node (its reach), and the flag
- *             {@link STAYS} if it is never forwarded
- *     2  u16  Rumor: the sender's index in the rumor table, plus 1; Cursor: the pal's index there;
- *             Number: 1 if any peer was allowed to receive the rumors after it (`tell: 'anybody'`)
- *     4  u32  bytes of the rest
- *     8  Rumor and Offer: 16 bytes of id, then the body. All others: a number, f64, then the rest
+ * There are four main types of entry. A Rumor entry holds a new rumor. An Offer entry raises the remaining hops of a
+ * known rumor. A Cursor entry saves a pal's position in the topic's log. A Number entry states the sequence number of
+ * the next rumor in that log. Their fields, by byte offset:
  *
- * A Rumor entry is a new rumor. An Offer entry raises the remaining hops of a known one. A Cursor entry saves a
- * pal's position in the topic's log, and a Number entry states the next rumor's number in that log.
+ *     0  u8   the type of entry 1  u8   Rumor and Offer: the hops that the rumor has left at this node, and the flag
+ * {@link STAYS} if it is never forwarded 2  u16  Rumor: the sender's column in the rumor table, plus 1; Cursor: the
+ * pal's column there; Number: 1 if the rumors that follow may be sent to every peer (`tell: 'anybody'`) 4  u32  the
+ * length in bytes of the variable data at the end of the entry 8  Rumor and Offer: 16 bytes of the rumor's id, then its
+ * body Cursor: the position as an f64, then the pal's peer id Number: the sequence number as an f64, then the rumor's
+ * arrival time
  *
- * A checkpoint (checkpoint.ts) is the body of an Offer for the id 0, with {@link IS_CHECKPOINT} in place of a reach. No
- * rumor has that id, so every release skips the entry. It is always the first of its part. Sans-I/O.
+ * A checkpoint, a snapshot of the rumor table (checkpoint.ts), is saved as the body of an Offer entry for the id 0,
+ * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know
+ * checkpoints skips the entry. A checkpoint is always the first entry of its part. Sans-I/O.
  */
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
 import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './rumor-frame-format.ts';
 
 /**
- * Kind of journal entry: the number of the next Rumor, and the time in seconds at which it and its successors arrived.
- * Without this entry, a Rumor has the number after that of the previous one.
+ * Kind of journal entry: it gives the position of the next rumor in the topic's numbered log, and the time, in seconds,
+ * at which that rumor and the following ones arrived. A rumor that has no such entry before it takes the position after
+ * that of the previous rumor.
  */
 const NUMBER = 6;
 /**
@@ -41,11 +43,15 @@ const VOID = 8;
 export const STAYS = 0x80;
 const REACH = 0x0f;
 const IS_CHECKPOINT = 0x40;
-/** The first two bytes of a part (one turn's journal entries) that begins with a checkpoint, little-endian. */
+/**
+ * Lets recovery find the checkpoints (snapshots of the rumor table) in the journal. If the entries that a topic wrote
+ * in one turn begin with a checkpoint, their first two bytes have this value, read as a little-endian number.
+ */
 export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
 /**
- * The size of the fixed beginning of two kinds of journal entry: one that states the next rumor's number, followed by
- * its arrival time, and one that saves a pal's cursor, followed by the pal's peer id.
+ * The size in bytes of an 8-byte header plus one f64. Two kinds of journal entry begin that way. In one, the f64 is the
+ * position of the next rumor in the topic's log, and the rumor's arrival time follows. In the other, it is a pal's
+ * cursor in that log, and the pal's peer id follows.
  */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;
@@ -67,8 +73,8 @@ export class JournalEntries {
   /** Full buffers that wait to be written. */
   #full: Part[] = [];
   /**
-   * The total size of all entries that this object has encoded, except those still being collected in the current
-   * buffer.
+   * The total bytes of the journal entries encoded so far, except those between the offsets `#start` and `#end` of the
+   * buffer that is being filled.
    */
   #before = 0;
 
@@ -101,8 +107,8 @@ export class JournalEntries {
 
   /**
    * Appends the journal entry of a new rumor.
-   * @returns the encoded rumor, as a view of a pooled buffer. Release that buffer with `giveBack` when the rumor leaves
-   *   RAM
+   * @returns the encoded rumor, as a view into a buffer from the buffer pool. Once the rumor is no longer cached in
+   *   RAM, the caller must release that buffer by passing it to the pool's function `giveBack`
    */
   rumor(id: Uint8Array, idAt: number, body: Uint8Array, reach: number, source: number): Part {
     const at = this.#head(RUMOR, reach, source, body.length, id, idAt, body.length);
@@ -200,9 +206,10 @@ export class JournalEntries {
 }
 
 /**
- * Cancels a Rumor entry that is not on disk yet, when the event that published the rumor has failed. It changes its
- * kind to `VOID`, which recovery skips.
- * @param record as {@link JournalEntries.rumor} returned it
+ * Cancels the journal entry of a published rumor before the entry reaches the disk, because the agent's event that
+ * published the rumor has failed. It overwrites the entry's type byte with `VOID`, so that the entry is skipped when
+ * the journal is replayed at startup.
+ * @param record the entry's bytes, as {@link JournalEntries.rumor} returned them
  */
 export function withdraw(record: Uint8Array): void {
   record[0] = VOID;

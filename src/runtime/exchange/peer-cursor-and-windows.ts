@@ -15,7 +15,10 @@ const WINDOW = 2_048;
  * must fit even when Offers fill that window.
  */
 export const MAX_IN_FLIGHT: number = 2 * WINDOW;
-/** The initial capacity of the ring of unacknowledged records. It doubles as needed. */
+/**
+ * The initial capacity of the ring buffer that tracks the rumors and rumor announcements (Offers) that were sent to a
+ * peer and are not acknowledged yet. It doubles as needed.
+ */
 const INITIAL_RING_SIZE = 64;
 /** A pal's cursor is saved when it has moved this far. After a crash, up to this many rumors are offered again. */
 const SAVE_CURSOR_AT = 64;
@@ -32,7 +35,10 @@ export interface FirstAnswer {
 /** A rumor that the peer offered while this node was missing it. */
 export interface OpenOffer {
   readonly id: Uint8Array;
-  /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
+  /**
+   * The offered rumor's sequence number in this node's log of the topic, once the rumor has arrived. It is `undefined`
+   * while this node is still waiting for the rumor, and 0 if no peer can supply it any more.
+   */
   readonly number: number | undefined;
 }
 
@@ -94,7 +100,10 @@ export class Peer {
    */
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
-  /** The rumors that the app sends to this new subscriber alone (first answers), until the window has room for them. */
+  /**
+   * The queue of rumors that the app's `onWatch` addressed to this new subscriber alone (first answers). They wait here
+   * until the subscriber's flow-control window has room for them.
+   */
   readonly answers: FirstAnswer[] = [];
   /**
    * The app can send a new subscriber rumors that are for that subscriber alone ({@link FirstAnswer}). This is the
@@ -112,8 +121,10 @@ export class Peer {
   // The state for receiving from the peer. Sequence numbers count from the start of this node's subscription.
   received = 0;
   /**
-   * `recorded` is how many Rumors and Offers had arrived from the peer when the last write to the journal began. It is
-   * copied to `written` when that write completes. Only `written` records are on disk, and so may be acknowledged.
+   * Two counts of the Rumor and Offer records received from the peer. `recorded` is how many had arrived when the
+   * latest write to the journal began. When that write completes, the count is copied to the next field, `written`.
+   * This node acknowledges no more than `written` records, so that it never acknowledges a rumor that is not on disk
+   * yet.
    */
   recorded = 0;
   written = 0;
@@ -125,9 +136,9 @@ export class Peer {
    */
   #urgentTo = 0;
   /**
-   * The peer's offers of rumors that this node is still missing. `#openSequences` has the sequence number of each. The
-   * cumulative Ack stops before the first of them, since the peer does not answer a Want for a rumor once its Offer is
-   * acknowledged.
+   * The Offers received from the peer whose rumors this node is still missing. The parallel array `#openSequences`
+   * holds each Offer's position in the stream of records from that peer. This node's cumulative Ack must stop before
+   * the earliest such Offer, because once an Offer is acknowledged, the peer no longer answers a Want for its rumor.
    */
   readonly #open: OpenOffer[] = [];
   readonly #openSequences: number[] = [];
@@ -151,7 +162,10 @@ export class Peer {
     return this.sent - this.acked < WINDOW && !this.isStalled;
   }
 
-  /** Whether the reply to a Want may be sent now. */
+  /**
+   * Whether a rumor that the peer has requested with a Want may be sent now: the link is not full, and fewer than
+   * {@link MAX_IN_FLIGHT} records await the peer's Ack.
+   */
   get hasRoomForWanted(): boolean {
     return this.sent - this.acked < MAX_IN_FLIGHT && !this.isStalled;
   }
@@ -199,7 +213,8 @@ export class Peer {
    * Gives an outgoing Rumor or Offer the next sequence number, and remembers it until the peer acknowledges it.
    * @param number the rumor's number in the topic's log; 0 for a rumor that is not sent from that log, such as one that
    *   the app addressed to this subscriber alone
-   * @param told the hop count with which the rumor is sent, plus 1
+   * @param told the hops that the rumor will have left at the peer, plus 1, because the rumor table uses 0 to mean that
+   *   a peer lacks the rumor. Pass 0 if `number` is 0
    */
   addInFlight(number: number, told: number): void {
     if (this.sent - this.acked === this.#told.length) this.#grow();
@@ -225,8 +240,8 @@ export class Peer {
   }
 
   /**
-   * Frees the rumors that the app addressed to this new subscriber alone, once the peer has acknowledged their Offers
-   * and so will not request them.
+   * Frees the first answers (rumors that the app sent to this subscriber alone) whose Offers the subscriber has
+   * acknowledged. They were retained only in case it requested them with a Want, which it does not do after its Ack.
    */
   dropAnswered(): void {
     for (

@@ -100,7 +100,7 @@ export class RumorFrameReader {
     return this.at + HEAD_BYTES;
   }
 
-  /** A copy of the rumor id in the current record. */
+  /** A copy of the rumor id in the frame record that this reader last advanced to. */
   get id(): Uint8Array {
     return this.bytes.slice(this.idAt, this.idAt + HALF_ID_BYTES);
   }
@@ -128,7 +128,8 @@ export class RumorFrameWriter {
 
   /**
    * Appends a Rumor record to the frame.
-   * @param record the rumor as the journal stores it. In the frame, the kind and `hops` replace its first four bytes
+   * @param record the rumor's journal entry, which has the same layout as a Rumor record, except for its first four
+   *   bytes. In the frame, those are overwritten with the record type (Rumor), `hops` and two zero bytes
    */
   rumor(record: Uint8Array, hops: number): void {
     if (this.#end + record.length > this.#bytes.length) this.#grow(record.length);

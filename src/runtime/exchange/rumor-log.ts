@@ -31,7 +31,10 @@ export interface LogPort {
    * {@link RumorLog.loaded}, at once or later.
    */
   load(number: number, position: number, bytes: number): void;
-  /** Whether the disk must hide who sent a rumor, and its exact arrival time. */
+  /**
+   * Whether to leave out of the journal which peer sent each rumor, and to record its arrival time only to the hour.
+   * True while proxy passing is on, in order to hide the authors of rumors.
+   */
   isDiscreet(): boolean;
   /**
    * Anonymises a rumor's sender: replaces its peer index (`RumorTable.source`) with the placeholder `FRIEND` for this
@@ -44,8 +47,9 @@ export interface LogPort {
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
   /**
-   * The position of the first entry in this write to the journal: the total size in bytes of the entries that
-   * {@link JournalEntries} encoded before it.
+   * The byte offset at which this batch of journal entries begins, counted over all entries that the topic's rumor log
+   * has encoded in this process. Once the batch is on disk, it is used to convert each rumor's offset into a position
+   * in the journal.
    */
   readonly from: number;
   readonly numbers: readonly number[];
@@ -53,7 +57,10 @@ interface Write {
   readonly last: number;
 }
 
-/** The largest share of the log's slots for rumors that are due for eviction, but retained because a pal lacks them. */
+/**
+ * The ring buffer that indexes a topic's rumors normally overwrites its oldest rumor when it is full, but skips a rumor
+ * that a pal has not received yet. This is the largest fraction of its slots that such skipped rumors may occupy.
+ */
 const RETAINED_SHARE = 1 / 4;
 const HOUR_SECONDS = 3_600;
 /** The most rumors that stay cached after a read from the journal, since several peers may ask for the same rumor. */
@@ -70,19 +77,24 @@ export class RumorLog<Rumor> {
   /** The number of the newest rumor on disk. No newer rumor leaves this node or reaches the app. */
   written = 0;
   /**
-   * The number of the newest rumor that arrived while the topic was not open to everybody (`tell: 'anybody'`). A new
-   * subscriber is sent recent rumors only from after this number.
+   * The log number of the newest rumor that arrived while the topic was restricted to some peers, by a `tell` policy
+   * other than `anybody`. When a new subscriber is sent the topic's recent rumors, it gets only those with a higher
+   * number.
    */
   privateTo = 0;
   /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
   sinceCheckpoint = 0;
   /**
-   * The rumor table stores each rumor's sender as a peer index (a column), and all indexes in recovered rumors are
-   * below this bound. Recovery ends by anonymising the senders whose index no longer belongs to a known peer, and has
-   * to check only the indexes below the bound.
+   * An upper bound on the peer indexes (columns) by which the rumors that were reloaded from the journal name their
+   * senders. After the reload, the exchange checks each index below this bound. If an index no longer belongs to a
+   * known peer, it is cleared from the rumors that name it as their sender.
    */
   restoredColumns = 0;
-  /** The bytes of this topic's entries in the journal: those that recovery read or skipped, and those written since. */
+  /**
+   * The total size of this topic's entries in the journal, in bytes: those that were there when the node started, plus
+   * those written since. Each checkpoint records this total, so that a restart can detect that the journal was
+   * truncated.
+   */
   #offset = 0;
   /**
    * The number of the newest rumor that was written to the journal in discreet mode, which hides a rumor's sender and
@@ -92,20 +104,22 @@ export class RumorLog<Rumor> {
   #isPublic = false;
   readonly #config: LogConfig;
   readonly #port: LogPort;
-  /** The numbers of the rumors that wait to be written. */
+  /** The numbers, in the topic's log, of the rumors that have not been handed to the journal for writing yet. */
   #fresh: number[] = [];
   #write: Write | undefined;
   #hasFailed = false;
   /**
-   * Whether the journal needs an entry that states the next rumor's number in the topic's log. Without one, recovery
-   * counts on from the previous rumor. Each write has such an entry before its first rumor, since earlier writes may be
-   * deleted with the journal's oldest segment.
+   * Whether the next rumor's sequence number in the topic's log must be written to the journal explicitly. Otherwise it
+   * is omitted, and recovery after a restart takes the previous rumor's number plus one. The first rumor of each write
+   * to the journal always has an explicit number, since earlier writes may be deleted with the journal's oldest
+   * segment.
    */
   #isNumberDue = true;
   #second = 0;
   /**
-   * The rumor number at which the last search for a reusable slot of the ring buffer ended. The search had passed only
-   * slots whose rumors a pal was still missing, so the next one resumes here.
+   * A new rumor's number determines its slot in the ring buffer, and numbers are skipped if their slots hold older
+   * rumors that a pal has yet to receive. This is the number at which that skipping last stopped. The next search for a
+   * usable number resumes here, instead of checking the same slots again.
    */
   #pendingTo = 0;
   /** The number of the oldest rumor whose bytes may be cached in RAM. `#bytesInRam` is the size of that cache. */
@@ -124,8 +138,9 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Whether the topic is open to every subscriber. The journal notes this flag for each rumor, so {@link privateTo}
-   * survives a restart.
+   * Whether the app lets any peer receive the topic's rumors (`tell: 'anybody'`). The journal records this flag with
+   * the rumors. So even after a restart, this node knows which rumors arrived while the topic was restricted
+   * ({@link privateTo}), and leaves them out when it sends recent rumors to a new subscriber.
    */
   get isPublic(): boolean {
     return this.#isPublic;
@@ -209,8 +224,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Notes that the journal entries from {@link take} are on disk.
-   * @param position where they begin in the journal
+   * Call this when the rumor log entries that {@link take} last returned have been written to the journal on disk.
+   * @param position the journal position of the first of those entries
    */
   wrote(position: number): void {
     if (this.#write === undefined) return;
@@ -307,8 +322,9 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Counts replayed journal entries toward this topic's total bytes in the journal. Each checkpoint records that total,
-   * so that recovery can detect a truncated journal.
+   * Adds the size of the journal entries being replayed (`part`) to the running total of bytes that this topic has in
+   * the journal. Each checkpoint of the rumor table stores that total. If recovery counts a different total when it
+   * reaches the checkpoint, some earlier entries are no longer in the journal.
    */
   restoring(part: Uint8Array): void {
     this.#offset += part.length;
@@ -344,8 +360,9 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Ends recovery.
-   * @param last numbers up to this one were used, even if the journal no longer has their rumors
+   * Finishes rebuilding the topic's log at startup. Call it after all rumors have been replayed from the journal.
+   * @param last the highest rumor number that was assigned before the restart. New rumors get higher numbers, even if
+   *   the journal no longer has the rumor with this one
    */
   restored(last: number): void {
     this.rumors.restored(last);
@@ -420,7 +437,7 @@ export class RumorLog<Rumor> {
     this.rumors.drop(slot);
   }
 
-  /** Evicts the rumor's record from RAM. */
+  /** Evicts a rumor's encoded bytes, and its parsed form, from the cache in RAM. */
   #freeBytes(slot: number): void {
     const { records, unread, sizes } = this.rumors;
     const record = records[slot];

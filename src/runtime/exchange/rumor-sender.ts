@@ -39,9 +39,9 @@ export interface SenderPort {
 }
 
 /**
- * Called for each step of a rumor: `came` from a peer, `went` to a peer as a Rumor or an Offer, or `arrived` on the
- * peer's disk.
- * @param id valid only until the call returns
+ * A callback for tracing a rumor's delivery. `step` is `came` when this node receives the rumor from `peer`, `went`
+ * when it sends `peer` the rumor or an Offer of it, and `arrived` when `peer` acknowledges having the rumor on disk.
+ * @param id the rumor's id. Its bytes are valid only until the call returns
  */
 export type Tracer = (
   step: 'came' | 'went' | 'arrived',
@@ -84,14 +84,16 @@ export class RumorSender {
   /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
   /**
-   * The highest log number that a rumor which has left this node can have. It is the number of the newest rumor that
-   * was on disk at the end of the last turn in which this node had a subscriber to send to.
+   * Rumors with a higher number than this in the topic's log have never been sent to any peer. It is updated at the end
+   * of each turn in which this node has a subscriber to send to, and is then set to the number of the newest rumor on
+   * disk.
    */
   #known = 0;
   /**
-   * The value that `#known`, the highest rumor number that may have left this node, takes at the end of this turn.
-   * Updating it earlier would make a new rumor look already sent after the turn's first subscriber, and the other
-   * subscribers might get only an Offer.
+   * The next value of `#known`, the highest log number of any rumor that this node may already have sent. It is copied
+   * there only at the end of the turn, after every subscriber has been served. Otherwise, sending a new rumor to the
+   * first subscriber would make it count as already sent, and the remaining subscribers might get only its id (an
+   * Offer) instead of the whole rumor.
    */
   #knownNow = 0;
   readonly #log: RumorLog<unknown>;
@@ -228,8 +230,9 @@ export class RumorSender {
   }
 
   /**
-   * Whether to push the body without an Offer. A large rumor is offered first, unless it is this node's own and no peer
-   * can have it yet.
+   * Whether to send a subscriber the whole rumor at once, instead of announcing its id with an Offer. Small rumors are
+   * sent whole. A large one is sent whole only if this node published it and has not sent it in an earlier turn, so
+   * that no peer can have it yet.
    */
   #isSentWhole(number: number, slot: number): boolean {
     if (number > this.#known && this.#rumors.source[slot] === 0) return true;
@@ -255,8 +258,9 @@ export class RumorSender {
   }
 
   /**
-   * Answers a Want that the topic's log cannot serve. If the requested rumor is one that the app meant for this new
-   * subscriber alone, sends it. Otherwise sends a Rumor record without a body, which says that the rumor is gone.
+   * Answers a peer's Want for a rumor that is not in the topic's log. The rumor may be one that the app addressed to
+   * this peer alone when it subscribed; such rumors are not logged, and are sent from memory. Otherwise this sends a
+   * Rumor record without a body, which tells the peer that the rumor is no longer available.
    */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {
     const answer = to.offeredAnswer(id);

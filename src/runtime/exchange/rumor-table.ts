@@ -31,8 +31,8 @@ export type RumorHashKey = readonly [number, number];
 export const Hold = {
   none: 0,
   /**
-   * The rumor is not sent until its delay is over. Proxy passing delays forwarded rumors, so that they look like this
-   * node's own.
+   * The rumor may be sent only after a delay, which has not yet passed. With proxy passing on, a node delays both its
+   * own rumors and those that it forwards by a random time, so that timing does not reveal which ones it wrote.
    */
   waits: 1,
   /** The rumor is never sent to a peer, because the app refused it. */
@@ -166,9 +166,9 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Returns the number of the next rumor. If an older rumor occupies that number's slot in the ring buffer, the table
-   * grows until the slot is free. At the maximum capacity the slot may stay occupied, and the caller must evict or
-   * retain the older rumor.
+   * Returns the number that the next rumor gets in the topic's log. If an older rumor occupies that number's slot in
+   * the ring buffer, the buffer grows until the slot is free. At the maximum capacity the slot may stay occupied, and
+   * the caller must either evict the older rumor, or leave it in place and skip this number.
    */
   next(): number {
     const number = this.last + 1;
@@ -178,9 +178,9 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Call this once the table has been reloaded from the journal. It rebuilds the list of old rumors that were due for
-   * eviction but were retained for a pal.
-   * @param last all rumor numbers up to this one were used
+   * Call this once the rumor table has been reloaded from the journal. It rebuilds the list of rumors that are old
+   * enough to be evicted from the ring buffer, but stay because a pal has not received them yet.
+   * @param last the highest sequence number known to have been assigned in the topic's log. New rumors get higher ones
    */
   restored(last: number): void {
     this.last = Math.max(this.last, last);
@@ -194,9 +194,9 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Copies the table for a checkpoint. The copy must equal the table that a replay of the journal would build. So in
-   * the copy no rumor is delayed by proxy passing, rumors that the app refused have no hops left, and free slots are
-   * blank.
+   * Copies the rumor table for a checkpoint. The copy must equal the table that a replay of the journal would build, so
+   * it differs from the live table in three ways: no rumor is marked as waiting to be forwarded because of proxy
+   * passing, rumors that failed validation have no hops left, and the fields of unused slots are zeroed.
    */
   image(): TableImage {
     const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
@@ -222,14 +222,14 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Leaves the rumor number `number` unused, so that the older rumor in that number's slot of the ring buffer is not
-   * evicted.
+   * Skips `number` in the numbering of the topic's rumors. A rumor's number determines its slot in the ring buffer, so
+   * a new rumor with this number would evict the older rumor in that slot, which a pal has yet to receive.
    */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // The older rumor in this slot stays because a pal is missing it, so add it to the ascending list of such rumors.
-    // That can happen again on each lap of the ring buffer. If its number is not above the list's last one, it is
-    // listed already.
+    // The rumor in this slot of the ring buffer is spared from eviction, because a pal is still missing it. Add its
+    // number to `#retained`, the ascending list of the numbers of spared rumors. The same rumor can be spared again
+    // each time the ring buffer wraps around, so skip a number that is not above the list's last: it is listed already.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
@@ -318,8 +318,10 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Notes that the rumor is on the peer's disk.
-   * @param told the hops that the rumor has left at the peer, plus 1
+   * Records in the rumor table that a peer has stored a rumor on its disk. `slot` identifies the rumor, and `column`
+   * the peer.
+   * @param told the hops that the rumor has left at that peer, plus 1, because the table uses 0 for a peer that lacks
+   *   the rumor
    */
   settle(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;
@@ -377,7 +379,11 @@ export class RumorTable<Rumor> {
     table[bucket] = slot + 1;
   }
 
-  /** Backward-shift deletion: empties the slot's bucket and moves up the entries after it, so no probe ends early. */
+  /**
+   * Removes the rumor in this slot from the hash table that finds rumors by id. That table uses linear probing, so
+   * later entries are shifted back into the emptied bucket where needed (backward-shift deletion). Otherwise a lookup
+   * would stop at the empty bucket and miss them.
+   */
   #unlink(slot: number): void {
     const table = this.#table;
     const mask = table.length - 1;

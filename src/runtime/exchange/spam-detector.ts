@@ -25,8 +25,9 @@ const SAMPLE_RECORDS = 64;
  */
 const LOOK_BACK = 1_024;
 /**
- * If two peers both sent the same rumors, and the app refused this many of those, the app is taken to be outdated,
- * rather than the peers to be spammers (our choice).
+ * A peer whose rumors fail the app's schema may be a spammer, or may run a newer version of the app. Once two peers
+ * have sent this many such rumors in common, this node assumes that its own version is outdated, and not that they are
+ * spammers (our choice).
  */
 const COMMON = 8;
 /**
@@ -41,9 +42,9 @@ const MAX_REFUSED = 8;
 
 interface PeerSample {
   /**
-   * `received` is how many Rumors and Offers the peer had sent at the last check for spam. The other two fields are the
-   * baseline of the less frequent check for a peer that repeats itself: when that check last ran, the peer had sent
-   * `countedFrom` Rumors and Offers, for `brought` distinct rumors.
+   * `received` is how many Rumors and Offers the peer had sent when it was last checked for spam. A second, less
+   * frequent check detects a peer that sends the same rumors again and again. When that check last ran, the peer had
+   * sent `countedFrom` Rumors and Offers in total, which concerned `brought` distinct rumors.
    */
   received: number;
   countedFrom: number;
@@ -55,9 +56,10 @@ export class SpamDetector {
   readonly #peers: TopicPeers;
   readonly #samples = new WeakMap<Peer, PeerSample>();
   /**
-   * For each peer that was recently judged a spammer, the log numbers of its rumors that the app refused. If a second
-   * peer later sends the same rumors, this node's app is probably outdated. The numbers are stored here because the
-   * exchange may have forgotten the first peer by then.
+   * For each peer that was recently judged a spammer, the rumors from it that failed validation, by their sequence
+   * numbers in the topic's local log. If a second peer later sends the same rumors, they are probably not spam, but
+   * data from a newer version of the app than this node runs. This map keeps that evidence, because the exchange may
+   * have dropped its state for the first peer by then.
    */
   readonly #refused = new Map<string, ReadonlySet<number>>();
   #isOutdated = false;
@@ -74,7 +76,9 @@ export class SpamDetector {
   isUseless(peer: Peer): boolean {
     const { received } = peer;
     let sample = this.#samples.get(peer);
-    // The peer's count of received records restarts at 0 with each subscription, so a lower count begins a new sample.
+    // A peer is checked for spam each time a fixed number of further Rumor and Offer records has arrived from it. The
+    // count of those records restarts at 0 with each subscription to the peer, so if it has fallen, the measurement
+    // starts over.
     if (sample === undefined || received < sample.received)
       this.#samples.set(peer, (sample = { received: 0, countedFrom: received, brought: peer.heard + peer.copies }));
     if (received - sample.received < SAMPLE_RECORDS) return false;
@@ -97,9 +101,11 @@ export class SpamDetector {
     const oldest = Math.max(0, rumors.last - LOOK_BACK);
     if (rumors.lastRefused <= oldest) return false;
     /**
-     * Three tallies of the rumors that the app refused. `refused` has those that only the peer being checked sent,
-     * which count against it. `common` counts those that both this peer and another sent, and `others` those that at
-     * least two other peers sent.
+     * The loop below tallies recent rumors, to decide whether `peer` is sending spam. `useful` counts those from `peer`
+     * that the app did not refuse. The rumors that the app refused are tallied by who sent them:
+     * - `refused`: only `peer` did. These are the evidence of spam.
+     * - `common`: `peer` and at least one other peer did.
+     * - `others`: at least two peers other than `peer` did.
      */
     const refused = new Set<number>();
     let [useful, common, others] = [0, 0, 0];
@@ -114,8 +120,9 @@ export class SpamDetector {
       const senders = this.#otherSenders(peer, slot, number);
       if (senders > 1) others += 1;
       if (hasIt && senders > 0) common += 1;
-      // The app refused this rumor, and no other known peer sent it. It counts against this peer only if this peer was
-      // its first sender. Otherwise another peer did send it, and that peer has been forgotten since.
+      // The app refused this rumor, and the peer being checked for spam is its only known sender. The rumor counts as
+      // spam only if that peer was also the first to send it. Otherwise some other peer sent it too, and the exchange
+      // has since dropped its record of that peer.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }
     this.#isOutdated ||= common >= COMMON;

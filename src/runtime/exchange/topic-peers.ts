@@ -12,8 +12,8 @@ import type { RumorTable } from './rumor-table.ts';
  */
 export const FRIEND = 0xfffe;
 /**
- * A placeholder for a rumor's sender in the rumor table (`RumorTable.source`). It stands for any peer that is not a
- * pal, and for a peer that this node has forgotten.
+ * A special value for the field in which the rumor table records the peer that a rumor came from. It means that the
+ * sender was not a pal, or that this node no longer knows which peer it was.
  */
 export const STRANGER = 0xffff;
 
@@ -51,8 +51,10 @@ export class TopicPeers {
   }
 
   /**
-   * @param source a value of `RumorTable.source`
-   * @returns the peer that first sent the rumor; `undefined` for this node, or a peer that is no longer known
+   * Looks up the peer from which this node first received a rumor.
+   * @param source the rumor's sender as the rumor table stores it: the peer's column in that table plus 1, or 0 for
+   *   this node
+   * @returns `undefined` if the sender is this node, or a peer that is no longer known
    */
   senderOf(source: number): Peer | undefined {
     return this.#byColumn[source - 1];
@@ -66,8 +68,8 @@ export class TopicPeers {
   }
 
   /**
-   * Replays a pal's cursor from the journal.
-   * @param number the cursor; -1 means that rumors are no longer retained for the pal
+   * Restores a pal's cursor, its position in the topic's log of rumors, from a journal entry that is read at start-up.
+   * @param number the cursor. -1 means that this node no longer retains rumors for the pal, so the pal is forgotten
    */
   restore(id: string, column: number, number: number): void {
     const before = this.#byId.get(id);
@@ -81,10 +83,11 @@ export class TopicPeers {
   }
 
   /**
-   * Call this once the topic's log has been reloaded from the journal. Rumors name their senders by peer index, and
-   * only peers with a saved cursor got their index back. The other indexes will go to new peers, so the sender of the
-   * rumors that name them is set to "unknown peer".
-   * @param columns the reloaded rumors name only peer indexes below this number
+   * Call this once the topic's log has been reloaded from the journal. Each rumor identifies the peer that sent it by
+   * that peer's column in the rumor table, and only peers with a saved cursor get their column back after a restart.
+   * The other columns will be reused for new peers, so this method sets the sender to "unknown peer" in the rumors that
+   * refer to them.
+   * @param columns an exclusive upper bound on the column numbers that the reloaded rumors refer to
    */
   restored(columns: number): void {
     for (let column = 0; column < columns; column += 1)
@@ -108,8 +111,10 @@ export class TopicPeers {
   }
 
   /**
-   * Anonymises a rumor's sender, given as in `RumorTable.source`: {@link FRIEND} for this node and its pals,
-   * {@link STRANGER} for all others.
+   * Anonymises the record of where a rumor came from: returns the constant {@link FRIEND} if it came from this node or
+   * a pal, and {@link STRANGER} otherwise.
+   * @param source the sender as the rumor table stores it: 0 for this node, a peer's column plus 1, or one of those two
+   *   constants
    */
   kindOf(source: number): number {
     if (source === 0 || source >= FRIEND) return source === STRANGER ? STRANGER : FRIEND;
@@ -154,8 +159,9 @@ export class TopicPeers {
   }
 
   /**
-   * Counts the rumors up to number `last` that a subscriber has yet to acknowledge, except those that proxy passing
-   * delays or that failed validation on this node.
+   * Counts the rumors that a subscriber has yet to acknowledge, up to position `last` in the topic's log. It leaves out
+   * rumors that failed validation on this node, which are never sent, and rumors that are still waiting out the random
+   * delay that proxy passing adds before they are sent.
    */
   unacknowledged(peer: Peer, last: number): number {
     const rumors = this.#rumors;

@@ -46,7 +46,10 @@ export class WantedRumors {
     return this.#byId.size >= MAX_WANTED;
   }
 
-  /** Looks up the rumor that the reader's current record names. */
+  /**
+   * Looks up a rumor among those that peers have offered and this node is still missing.
+   * @param record a frame reader, positioned at a record that contains the rumor's id
+   */
   find(record: RumorFrameReader): Wanted | undefined {
     return this.#byId.size === 0 ? undefined : this.#byId.get(keyOf(record.bytes, record.idAt));
   }

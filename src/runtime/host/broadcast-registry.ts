@@ -29,8 +29,10 @@ export interface OverlayMembership {
   /** Drops this neighbour, so that another peer can take its place in the overlay's active view. */
   dismiss(name: string, peer: PeerId): void;
   /**
-   * Replaces one of `peers`, which are neighbours that forward no rumors, oldest first. Does nothing unless the
-   * overlay's active view is full.
+   * Drops one neighbour from the topic's HyParView overlay, and looks for a replacement. Does nothing unless the active
+   * view is full.
+   * @param peers the neighbours that have been forwarding no rumors. The one that has been a neighbour longest is
+   *   dropped
    */
   replaceOne(name: string, peers: readonly PeerId[]): void;
 }

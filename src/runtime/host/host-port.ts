@@ -13,7 +13,10 @@ export interface PalsLookup {
   isPal(peer: PeerId): boolean;
   /** Whether the user added this peer, or the peer added the user. */
   isNear(peer: PeerId): boolean;
-  /** Its keys include every peer that the user added or that added the user, and perhaps other peers. */
+  /**
+   * A map by peer id, of which only the keys are used. They include every peer that the user added as a pal and every
+   * peer that added the user, but may include other peers as well.
+   */
   readonly known: ReadonlyMap<PeerId, unknown>;
 }
 

@@ -156,8 +156,9 @@ export class Host {
   }
 
   /**
-   * Truncates the journal before `position`, once every agent has copied to the journal's end those of its rumors that
-   * it or an offline pal has yet to receive.
+   * Frees disk space by dropping the part of the journal before `position`. That part may hold rumors that an agent or
+   * an offline pal has yet to receive, so each agent first copies such rumors to the end of the journal. Nothing is
+   * dropped until a call finds all those copies on disk.
    */
   #makeRoomForRumors(position: number): void {
     if (this.#isDroppingRumors) return;
@@ -167,7 +168,8 @@ export class Host {
     const over = (): void => void (this.#isDroppingRumors = false);
     this.#port.store.dropRumors(position).then((isDropped) => {
       over();
-      // The journal may have grown again meanwhile. Request an empty turn, since each turn ends by checking its size.
+      // The journal may have exceeded its size limit again while it was being truncated. Its size is checked only at
+      // the end of a turn, so schedule a no-op to make sure that another turn runs.
       if (isDropped) this.#turns.atEnd(() => undefined);
     }, over);
   }
@@ -204,7 +206,11 @@ export class Host {
     });
   }
 
-  /** The hashed names, as used on the wire, of all running agents and open broadcasts. */
+  /**
+   * The topics of all running agents, and of all open broadcasts (the in-memory flooding that groups use). Each is
+   * given as the id by which peers address it: the SHA-256 of the network's id and the agent's or broadcast's name, in
+   * hex.
+   */
   get topics(): Iterable<string> {
     return [...this.#byTopic.keys(), ...this.#broadcasts.wireNames];
   }
@@ -258,7 +264,11 @@ export class Host {
     });
   }
 
-  /** Routes a peer's poke to a broadcast or an agent. `topic` is its hashed name, as used on the wire. */
+  /**
+   * Routes a peer's poke to the agent or the broadcast (a group's in-memory flooding) that runs on the given topic.
+   * @param topic the topic's id, which is a hash of its name. `undefined` if the poke is for a topic that is not open
+   *   on this node
+   */
   poked(
     topic: string | undefined,
     src: PeerId,
@@ -331,8 +341,10 @@ export class Host {
   after(name: string, done: () => void): void {
     const running = this.#running.get(name);
     if (running === undefined) done();
-    // To wait for an agent's queued events, a marker (`barrier`) is queued behind them. An idle agent needs none,
-    // unless it gossips: then rumors may be waiting for it outside its event queue.
+    // Normally, the `else` branch queues a marker event (`barrier`) behind the agent's other events, and `done` is
+    // called once the marker is reached. If the agent is idle, it is enough to wait for the end of this turn. That
+    // shortcut is not safe for an agent that gossips, since its undelivered rumors wait in the topic's log and not in
+    // its event queue.
     else if (running.rumors === undefined && running.runner.isIdle) this.#turns.atEnd(done);
     else running.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: done });
   }

@@ -35,7 +35,7 @@ export interface AgentHost {
 
 export class HostedAgent implements TurnTaker {
   readonly name: string;
-  /** The agent's hashed name on the wire. */
+  /** The name by which peers address this agent: the SHA-256 of the network's id and the agent's name, in hex. */
   readonly topic: string;
   readonly open: Access;
   readonly runner: AgentRunner;
@@ -126,9 +126,9 @@ export class HostedAgent implements TurnTaker {
   }
 
   /**
-   * Fires the timers that were overdue when the agent started, once the rumors from before the restart are handled.
-   * They fire one by one, so that a timer whose handler crashes the process at every start can be identified and
-   * skipped.
+   * Fires the timers that were overdue when the agent started. It first waits until the agent has handled the rumors
+   * that are already in its topic's log. The timers then fire one by one, so that a timer whose handler crashes the
+   * process at every start can be identified and skipped.
    */
   async replayTimers(wires: readonly string[]): Promise<void> {
     const { name, runner, rumors } = this;

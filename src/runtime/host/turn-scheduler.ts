@@ -11,7 +11,10 @@ export interface TurnTaker {
   work?(): void;
   /** Phase 2 of a turn: appends changes to the journal. */
   write?(): void;
-  /** Phase 3 of a turn: sends the messages that are now on disk. */
+  /**
+   * Sends messages to peers. This is the last phase of an event-loop turn, after the agents have handled their events
+   * and their changes have been written to disk.
+   */
   serve(): void;
 }
 

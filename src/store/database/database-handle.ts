@@ -18,11 +18,13 @@ export interface DatabaseHandle {
   readonly dropped: string | undefined;
   /**
    * Creates the journal that belongs to this database.
-   * @param keptBytes the minimum size of the newest records that the journal retains
-   * @param isSynced whether records survive a power cut
-   * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
-   * @param recover makes the database writable after a failure. Only a journal that is stored inside the database uses
-   *   it
+   * @param keptBytes the journal retains at least this many bytes of its newest records
+   * @param isSynced whether records are synced to disk, so that they survive a power cut
+   * @param secret a number that only this node knows, which is XORed into each record's header. After corrupt bytes,
+   *   the journal is scanned for the next valid header. Without the secret, a peer could send a rumor containing bytes
+   *   that this scan would mistake for a record
+   * @param recover makes the database writable after a failure. Only a journal that is stored inside the database calls
+   *   this function
    */
   readonly makeJournal: (keptBytes: number, isSynced: boolean, secret: number, recover: Recover) => Journal;
   readonly recover: Recover;
@@ -32,8 +34,11 @@ export interface DatabaseHandle {
 
 /** A database whose files were repaired. */
 export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release'> {
-  /** The table files that the repair removed from the database. */
+  /** The names of the data files (SSTables) that LevelDB removed from the corrupt database while repairing it. */
   readonly lost: readonly string[];
-  /** The folder to which the repair moved the table files that it removed from the database, if there are any. */
+  /**
+   * The folder to which LevelDB's repair of a corrupt database moved the table files (SSTables) that it discarded.
+   * `undefined` if it discarded none.
+   */
   readonly kept: string | undefined;
 }

@@ -112,8 +112,9 @@ export function repairFiles(dir: string): Promise<RepairedDatabase> {
       const { repair } = Level as unknown as { repair(location: string): Promise<void> };
       // Without free space for new tables, a repair would lose the contents of LevelDB's own write-ahead logs.
       await withLock(folder, () => expectFreeSpace(folder).then(() => repair(folder)));
-      // Only tables count as lost: LevelDB also moves its write-ahead log and its manifest to `lost`, after reading
-      // them.
+      // LevelDB's repair moves the data files (SSTables) that it cannot read to the folder `lost`. It also moves its
+      // old write-ahead log and manifest there, after reading them, so only the SSTables in that folder mean that data
+      // were lost.
       const lost = (await filesIn(join(folder, 'lost'))).filter((file) => TABLE.test(file) && !before.has(file));
       const db: Database = new Level<unknown, unknown>(folder, { createIfMissing: false });
       await db.open();

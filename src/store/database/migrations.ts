@@ -99,7 +99,8 @@ function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
 }
 
 /**
- * Schema 2 to 3: rumors move to the journal. Rumors that were still pending for pals or agents are lost in this step.
+ * Migrates one database entry from schema 2 to schema 3, which stores rumors in the journal instead of the database.
+ * The stored rumors are deleted, not moved, so those that had yet to be delivered to a pal or an agent are lost.
  */
 function dropLogs(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
   const isOwed = kindOf(key) === 'values' && valueName(key).startsWith('~owed');
@@ -107,8 +108,9 @@ function dropLogs(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * Schema 1 to 2: every value gets a checksum. Every id record gets three bytes, for the peer that sent the rumor and
- * for its agent. These bytes are zero because schema 1 did not record them.
+ * Migrates a database value from schema 1 to 2. Every value gets a checksum. Every id record of the seen-log also gets
+ * three more bytes: two for a hash of the peer that sent the rumor, and one for the number of the local agent that saw
+ * the rumor. They are set to zero, because schema 1 recorded neither.
  */
 function addChecksumsAndWiden(key: Uint8Array, value: Uint8Array): Uint8Array {
   return withChecksum(key, kindOf(key) === 'ids' ? widenIdRecords(value) : value);

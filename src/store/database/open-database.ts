@@ -175,8 +175,9 @@ async function restoreHeader(db: Database, { incarnation, sourcesSecret, schema 
 }
 
 /**
- * Reads the database's random secret, or creates it if it is missing. The secret keys the hash by which the seen-set
- * records each rumor's sender, so under a new secret the existing ids are no longer attributed to their senders.
+ * Reads the database's random secret, or creates it if it is missing. With each rumor id, the seen-set stores a hash of
+ * the peer that sent the rumor, keyed with this secret. If the secret has to be created anew, the hashes that are
+ * already stored no longer match those peers.
  */
 async function readSourcesSecret(db: Database): Promise<Uint8Array> {
   const found = await readChecked(db, SOURCES_KEY, 'a secret');

@@ -57,8 +57,9 @@ const TAKEN = 'It is.';
  */
 function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
   return new Promise((resolve, reject) => {
-    // IndexedDB reports `blocked` only to the first waiting request. So the tab that holds the lock also tells other
-    // tabs so on a BroadcastChannel.
+    // A tab tries to take the lock by deleting the lock's database, and the `blocked` event tells it that another tab
+    // holds the lock. But if several tabs are waiting, IndexedDB fires that event only in the first. So each tab also
+    // asks on a BroadcastChannel whether the lock is taken, and the tab that holds it answers.
     const channel = new BroadcastChannel(name);
     let hasGivenUp = false;
     const taken = (): void => {

@@ -200,18 +200,20 @@ export class JournalFile implements Journal {
   }
 
   /**
-   * Overwrites journal records with the replacements that the redo log holds, unless that file is torn, and then
-   * deletes the file.
-   * @param starts the segments' start positions, in order
+   * Applies the redo log: a temporary file with new versions of journal records, which is written first so that
+   * overwriting those records in place survives a crash. Copies each new version over its record in the journal, and
+   * then deletes the redo log. If the redo log itself was only partly written, it is deleted without being applied.
+   * @param starts the journal position at which each segment starts, in ascending order
    */
   async #redo(starts: readonly number[]): Promise<void> {
     const name = join(this.#dir, REDO_FILE);
     const records: Rewritten[] = [];
     readRecords(await readFile(name), this.#secret, (at) => ({
       operation: (one) => {
-        // The redo log is one record, at offset 0, whose values are the replacements for journal records. If it is
-        // torn, `readRecords` scans on for an intact record, and finds those nested replacements. They must not be
-        // taken for records of the redo log itself.
+        // Journal records are overwritten in place only after their replacements have been saved to a separate file,
+        // the redo log. That file is a single record, at offset 0, with the replacements nested in it as values. If a
+        // crash left it half written, `readRecords` scans ahead for an intact record, and finds the nested ones. So
+        // ignore any record at another offset.
         if (at === 0 && one.type === 'put') records.push({ position: journalPosition(one.key), record: one.value });
       },
       rumors: () => undefined,

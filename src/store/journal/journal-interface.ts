@@ -6,8 +6,9 @@
 import type { JournalRecord, JournalVisitor } from './record.ts';
 
 /**
- * The callback of a write.
- * @param rumorsAt the journal position of each item of the record's `rumors`, in order; empty after an error
+ * Called when a record has been written to the journal, or the write has failed.
+ * @param rumorsAt a record can append rumors to the logs of several agents (`JournalRecord.rumors`). For each such
+ *   addition, in order, this is the journal position at which its bytes begin. Empty after an error
  */
 export type Written = (error: Error | undefined, rumorsAt: readonly number[]) => void;
 
@@ -67,7 +68,11 @@ export interface SegmentPlan {
  */
 const MAX_SEGMENT_BYTES: number = 256 * 1024 * 1024;
 
-/** @param keptBytes the minimum size of the newest records that the journal retains */
+/**
+ * Chooses the size of the journal's segments, and how many of them it normally retains.
+ * @param keptBytes how many bytes of its most recent records the journal must still hold after it has dropped its
+ *   oldest segment
+ */
 export function segmentPlanOf(keptBytes: number): SegmentPlan {
   const bytes = Math.min(keptBytes / 2, MAX_SEGMENT_BYTES);
   return { bytes, usual: Math.ceil(keptBytes / bytes) + 1 };

@@ -23,7 +23,10 @@ const PUT = 1;
 const DELETE = 2;
 /** Adds ids to the seen-set (seen/id-record.ts). */
 const IDS = 3;
-/** Appends to an agent's rumor log. The key is the agent's name, in UTF-16 since it may be any string. */
+/**
+ * The kind of journal entry whose value is appended to an agent's rumor log. The entry's key is the agent's name,
+ * encoded as UTF-16 because a name may be any JavaScript string.
+ */
 const RUMORS = 4;
 
 export const HEAD_BYTES = 12;
@@ -41,7 +44,7 @@ const slab = new Slab();
 
 export interface JournalRecord {
   readonly operations: readonly Operation[];
-  /** Packed id records (seen/id-record.ts). */
+  /** The ids that this journal record adds to the seen-set, as concatenated id records of a fixed size. */
   readonly ids: Uint8Array;
   /** Additions to the agents' rumor logs. The buffers in the `parts` of one addition are written contiguously. */
   readonly rumors: readonly { readonly agent: string; readonly parts: readonly Uint8Array[] }[];
@@ -56,8 +59,9 @@ export interface EncodedRecord {
 
 /**
  * Encodes a journal record.
- * @param secret a number below 2^32 that only this node knows. It masks the header, so that a peer cannot forge a
- *   record inside a rumor
+ * @param secret a number below 2^32 that only this node knows, and that is XORed into the record's header. Without it,
+ *   a peer could send a rumor whose bytes look like a journal record, and recovery could take them for a real one when
+ *   it scans past a corrupt part of the journal
  */
 export function encodeRecord(record: JournalRecord, secret: number): EncodedRecord {
   const writer = new RecordWriter(copiedBytesOf(record));

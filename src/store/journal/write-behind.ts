@@ -157,8 +157,9 @@ export class WriteBehind {
   }
 
   /**
-   * Serialises database access: a checkpoint must not overtake the changes before it, and a database that is being
-   * reopened cannot be read.
+   * Runs database operations one at a time. A checkpoint (the journal position up to which the database has all
+   * changes) must not be written before those changes, and the database cannot be read while it is being reopened after
+   * a failure.
    */
   async #exclusively<T>(work: () => Promise<T>): Promise<T> {
     while (this.#busy !== undefined) await this.#busy;

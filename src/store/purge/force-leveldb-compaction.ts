@@ -38,17 +38,18 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
   // must be compacted away too.
   await level.compactRange(JOURNAL_RANGE.gte, JOURNAL_RANGE.lt, KEYS);
   await awaitIterators(port);
-  // Tables that a reader pinned during their compaction are deleted only by the next compaction, so an empty range is
-  // compacted to trigger that.
+  // LevelDB cannot delete an obsolete table file while an open iterator uses it, and tries again only at its next
+  // compaction. Trigger one, on an empty key range, so that such files leave the disk now.
   await port.behind.read(() => level.compactRange(LAST_KEY, LAST_KEY, KEYS));
   // `compactRange` reports no failure, but the next write does. So an unused key is deleted as a test.
   await write(port, () => Promise.resolve([{ type: 'del', key: LAST_KEY }]));
 }
 
 /**
- * Waits until the seen-log's batches are no longer being deleted or merged, and throws if the seen-log is still being
- * read: an open iterator keeps LevelDB from deleting the files that hold erased values. Iterators over the state of
- * agents need no check, since they take the same mutex as the writes in this file.
+ * Makes sure that the seen-log has no LevelDB iterator open, because an open iterator keeps LevelDB from deleting the
+ * files that still contain erased data. It waits until the seen-log has finished deleting or merging its batches, and
+ * throws if the seen-log is still being read then. Iterators over the state of agents need no such check, since they
+ * hold a mutex that this module's database writes also acquire.
  */
 async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
   await ids.idle();
@@ -71,8 +72,10 @@ async function boundsOf(db: Database, agent: string): Promise<Operation[]> {
 }
 
 /**
- * Writes to the database under the mutex of the write-behind buffer. A failure is reported to that buffer, since
- * LevelDB must then start a new write-ahead log before any other write.
+ * Writes directly to the database, while holding the mutex of the write-behind buffer, which normally applies the
+ * journal's changes to the database. After a failed write, LevelDB must start a new internal log file before it is
+ * written to again. So a failure is reported to the buffer, which then recovers the database, for example by reopening
+ * it.
  */
 function write({ db, behind }: AgentCompactionPort, operations: () => Promise<Operation[]>): Promise<void> {
   return behind.read(async () => {

@@ -64,7 +64,8 @@ export class Purger {
   }
 
   /**
-   * Stops the timer, and erases at once all deleted values that await physical erasure, regardless of the rate limit.
+   * Erases from the files of the journal and the database all deleted values that still await physical erasure, and
+   * schedules no further erasure. Such erasures are normally delayed and rate-limited, but this last one runs at once.
    */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -89,7 +90,9 @@ export class Purger {
     try {
       await port.flush();
       const { end } = port.journal;
-      // A value may be erased only once its replacement would survive a power cut.
+      // Erase overwritten or deleted values from the files only once the changes that overwrote or deleted them would
+      // survive a power cut. So give up for now, unless the database has synced every change up to the end of the
+      // journal.
       if ((await port.behind.sync()) < end) return;
       await scrubJournal(port, [...due.keys()], end);
       await compactAgents(port, [...due.keys()]);

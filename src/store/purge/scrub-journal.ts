@@ -12,8 +12,9 @@ import { nameOf } from '../journal/write-behind.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 
 /**
- * Journal records from which erased values were removed are written back whenever this many bytes of them have
- * accumulated (our choice). The write-behind buffer flushes at the same size.
+ * To erase deleted or overwritten values from the journal, the records that contain them are read into memory, and the
+ * values are zeroed. The modified records are written back to disk whenever this many bytes of them have accumulated
+ * (our choice). The write-behind buffer flushes to the database at the same size.
  */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;
 
@@ -36,13 +37,14 @@ export async function scrubJournal(port: ScrubPort, agents: readonly string[], e
   let records: Rewritten[] = [];
   let bytes = 0;
   const rewrite = async (): Promise<void> => {
-    // Hold the mutex of the write-behind buffer while overwriting records. It keeps a flush from running meanwhile,
-    // after which the journal might drop a segment that is being overwritten.
+    // `behind` is the write-behind buffer that copies the journal's changes to the database, and `behind.read` keeps it
+    // from flushing while the callback runs. After a flush the journal may drop old segments, which must not happen to
+    // a segment whose records are being overwritten here.
     await behind.read(() => journal.rewrite(records));
     [records, bytes] = [[], 0];
   };
-  // Records are scrubbed oldest first. If a crash interrupts the scrubbing, the journal then never retains an older
-  // value of a key after a newer one has been zeroed.
+  // Zero the overwritten and deleted values in journal order, oldest first. That way, a crash partway through cannot
+  // leave an older value of a key readable after a newer value of that key has been zeroed.
   for (const [position, keys] of await findSuperseded(journal, agents, end)) {
     const record = await readRecordAt(journal, position);
     blank(record, keys, secret);

@@ -27,9 +27,10 @@ const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
  */
 const SLACK = 1 / 64;
 /**
- * The number of new id records that triggers a merge of the seen-log's small batches. This many records are slightly
- * more than a full batch of 256 KiB (our choice). Large merges cost memory: with five nodes, merging 800,000 records at
- * once took 200 MiB of RAM, of which 20 MiB stayed allocated.
+ * The seen-log's small batches are merged into larger ones each time that this many id records have been added (our
+ * choice). Together, these records slightly exceed the size of a full batch, 256 KiB. Merging many more at once costs
+ * memory: in a measurement with five nodes, merging 800,000 records took 200 MiB of RAM, of which 20 MiB stayed
+ * allocated.
  */
 const MERGE_EVERY = 8_192;
 /**
@@ -38,19 +39,22 @@ const MERGE_EVERY = 8_192;
  */
 const LARGE_BATCH: number = MERGE_EVERY / 2;
 /**
- * The seen-log gains a record each time that an id's entry changes, usually two for each id. Once it has more than
- * `MAX_RECORDS_PER_ID` times `limits.maxSeen` records, all of it is rewritten with one record for each id (our choice).
- * That limit is twice the usual two records for each id.
+ * Bounds the size of the seen-log (our choice). Each change of a rumor id's entry in the seen-set appends a record to
+ * that log, and a typical id ends up with two. Once the log has more than this many records for each id that the
+ * seen-set can hold (`limits.maxSeen`), it is rewritten with one record for each id.
  */
 const MAX_RECORDS_PER_ID = 4;
 /**
- * The database key under which the seen-set's expiry clock and its number of ids are saved for the next start, as two
- * u32.
+ * The database key of two u32 that are saved for the next start: the time that the seen-set takes as the present when
+ * it expires rumor ids, in six-hour periods since 1970, and the number of ids in the set.
  */
 const STATE_KEY = '~store';
 const STATE_BYTES = 8;
 
-/** The seen-set's expiry clock and its number of ids. They are saved every hour and at closing, for the next start. */
+/**
+ * The state of the seen-set that is saved every hour and at closing, for the next start: the time against which the age
+ * of its rumor ids is measured in order to expire them, and the number of those ids.
+ */
 export interface CompactionState {
   /**
    * The clock against which rumor ids expire, in six-hour buckets since 1970. It follows the wall clock at a limited
@@ -62,7 +66,8 @@ export interface CompactionState {
 }
 
 /**
- * Reads the seen-set's expiry clock and its number of ids, as they were saved before this start.
+ * Reads two values that the node's previous run saved: the number of ids in the seen-set, and the time bucket that it
+ * treated as the present when deciding which ids had expired.
  * @returns `undefined` for a new database
  * @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database
  */
@@ -93,9 +98,15 @@ export class Compaction {
    */
   #expiryBucket: number;
   readonly #truncationPoints: TruncationPoints;
-  /** The position before which the seen-log can be deleted. */
+  /**
+   * The position in the seen-log before which all rumor ids have expired or been evicted from the seen-set, so that
+   * they can be deleted from disk.
+   */
   #idsFrom = LOG_START;
-  /** The position up to which the small batches of the seen-log have been merged. */
+  /**
+   * Rumor ids are appended to the seen-log in small batches, which compaction later merges into larger ones. This is
+   * the position in the seen-log up to which that has been done.
+   */
   #mergedTo = LOG_START;
   /** The number of id records in the seen-log. */
   #records = 0;
@@ -147,8 +158,9 @@ export class Compaction {
   committed(records: number): void {
     this.added(records);
     this.#truncate();
-    // The seen-log's small batches of ids are merged into larger ones from time to time. A batch that is large already
-    // is left out, unless smaller batches before it are waiting to be merged.
+    // The seen-log's small batches of ids are merged into larger ones from time to time. If the batch that was just
+    // written is large already, mark it as merged, so that it is not rewritten. Do so only if no earlier batch awaits
+    // merging, no merge is running, and the seen-log is within its size limit.
     if (records === this.#unmerged && records >= LARGE_BATCH && !this.#isLong && !this.#merging) {
       this.#unmerged = 0;
       this.#mergedTo = this.#port.sequence.next;
@@ -193,8 +205,9 @@ export class Compaction {
     if (this.#merging || !isBefore(from, before)) return;
     this.#merging = true;
     const { db, log, seen } = this.#port;
-    // Reset the count of id records that await a merge of their batches even if the merge then fails, so that a failing
-    // merge is not repeated at once.
+    // `#unmerged` counts the id records written since the seen-log's small batches were last merged into larger ones,
+    // and a high count triggers the next merge. Reset it before this merge starts, so that a merge that fails is not
+    // retried at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
       // The code that merges batches is imported on demand. If the import fails, this merge is skipped, and the

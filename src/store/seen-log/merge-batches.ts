@@ -2,8 +2,9 @@
  * Merges small batches of the seen-log into full ones, with one record for each id that is still in the seen-set. A
  * million batches of one id would take seconds to load.
  *
- * A merged batch takes the key of the last of its inputs, so it is still safe to truncate the seen-log at the
- * positions that were noted for that purpose before the merge (truncation-points.ts).
+ * The seen-log is truncated by deleting all batches before a position that was recorded earlier (truncation-points.ts).
+ * A merged batch takes the database key of the last batch that went into it, so no id moves to an earlier position,
+ * where a truncation would delete it too soon.
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/level-helpers.ts';

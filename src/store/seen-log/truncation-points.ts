@@ -13,8 +13,8 @@ interface TruncationPoint {
 export class TruncationPoints {
   readonly #step: number;
   /**
-   * The candidate positions for truncating the seen-log, oldest first. They are at least `#step` ids apart, which
-   * bounds the list by the size of the seen-set.
+   * The candidate positions for truncating the seen-log, oldest first. A position is recorded only after a minimum
+   * number of ids have been added since the previous one, so the size of the seen-set bounds the length of this list.
    */
   readonly #list: TruncationPoint[] = [];
   #last = 0;
@@ -28,9 +28,11 @@ export class TruncationPoints {
   }
 
   /**
-   * Notes a position, `end`, at which the seen-log can be truncated later. Does nothing if only a few ids were added
-   * since the previous such position, which keeps the list of positions short.
-   * @param added how many ids have entered the seen-set so far. The seen-log before `end` must hold only those ids
+   * Notes a position, `end`, before which the seen-log can be deleted later, once all ids up to there have left the
+   * seen-set. Does nothing if only a few ids were added since the previous such position, which keeps the list of
+   * positions short.
+   * @param added the total number of ids that have entered the seen-set so far. No id that enters it later may be
+   *   stored in the seen-log before `end`
    */
   note(added: number, end: LogPosition): void {
     if (added - this.#last < this.#step) return;
@@ -39,9 +41,11 @@ export class TruncationPoints {
   }
 
   /**
-   * Finds how far the seen-log can be truncated, and removes the truncation points up to there.
-   * @param dropped how many ids have ever left the oldest end of the seen-set
-   * @returns the position before which the seen-log can be deleted, or `undefined` if it has not advanced
+   * Finds how much of the start of the seen-log can be deleted, because the seen-set has evicted all the ids in it. The
+   * result is one of the positions that were recorded earlier as candidates for truncation. That candidate and all
+   * older ones are then discarded.
+   * @param dropped the total number of ids that the seen-set has evicted, oldest first
+   * @returns the position before which the seen-log can be deleted, or `undefined` if no candidate is safe yet
    */
   takeReached(dropped: number): LogPosition | undefined {
     let end: LogPosition | undefined;

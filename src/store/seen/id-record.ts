@@ -1,10 +1,10 @@
 /**
  * The binary format of an id record: one entry of the seen-set, as the journal and the seen-log store it.
  *
- *     32 bytes  the rumor's id
- *     1 byte    state: hops (4 bits), 0, 0, relayed, delivered
- *     2 bytes   hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
- *     1 byte    a number that stands for the agent that saw the rumor, see agent-state-persistence.ts
+ *     32 bytes  the rumor's id 1 byte    bits 7-4: the most hops that any copy of the rumor had left; bits 3-2:
+ * reserved, zero; bit 1: this node has published or forwarded the rumor; bit 0: the agent has received it 2 bytes
+ * hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts 1 byte    a number that stands for the
+ * agent that saw the rumor, see agent-state-persistence.ts
  *
  * Sans-I/O.
  */
@@ -28,23 +28,28 @@ const STATES: readonly Seen[] = Array.from({ length: 256 }, (_, state) =>
   Object.freeze({ hops: state >>> 4, delivered: (state & DELIVERED) !== 0, relayed: (state & RELAYED) !== 0 }),
 );
 
-/** Packs a seen-set entry's hop count, and its flags `delivered` and `relayed`, into one byte. */
+/**
+ * Packs a rumor's entry in the seen-set into one byte: its hop count, whether the agent has received it (`delivered`),
+ * and whether this node has published or forwarded it (`relayed`).
+ */
 export function packSeen({ hops, delivered, relayed }: Seen): number {
   assert(Number.isInteger(hops) && hops >= 0 && hops <= MAX_HOPS, 'remembered hops are whole and from 0 to 15');
   return (hops << 4) | (relayed ? RELAYED : 0) | (delivered ? DELIVERED : 0);
 }
 
 /**
- * Decodes the byte that holds a seen-set entry's hop count, and its flags `delivered` and `relayed`. Equal bytes give
- * the same frozen object.
+ * Decodes the byte in which the seen-set stores a rumor's state: the hops that the rumor has left, whether the agent
+ * has received it (`delivered`), and whether this node has published or forwarded it (`relayed`). Equal bytes give the
+ * same frozen object.
  */
 export function unpackSeen(state: number): Seen {
   return STATES[state & 0xff]!;
 }
 
 /**
- * Merges two states of one seen-set entry, each packed into a byte: the higher hop count wins, and the flags
- * `delivered` and `relayed` stay set.
+ * Merges two versions of a rumor's entry in the seen-set, each packed into one byte. The result has the higher hop
+ * count, and each flag that is set in either version: `delivered` (the agent has received the rumor) and `relayed`
+ * (this node has published or forwarded it).
  */
 export function mergeStates(a: number, b: number): number {
   return Math.max(a & HOPS, b & HOPS) | ((a | b) & FLAGS);

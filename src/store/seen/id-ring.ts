@@ -117,9 +117,10 @@ export class IdRing<C extends Columns> {
   }
 
   /**
-   * Adds the id that was last looked up and not found. The caller must then write the id's values into the parallel
-   * arrays (`columns`), which still hold those of the slot's former id.
-   * @returns the id's slot
+   * Adds the id that the last call of `find` or `findBytes` looked up and did not find. The caller must then write the
+   * data that it stores with each id into the arrays of {@link columns}, at the returned index. Until then, the arrays
+   * may hold the data of an evicted id there.
+   * @returns the id's index in the ring buffer
    */
   add(): number {
     if (this.#size === this.#maxIds) this.dropOldest();
@@ -132,8 +133,8 @@ export class IdRing<C extends Columns> {
   }
 
   /**
-   * Overwrites `slot` with the id that was last looked up and not found. The new id inherits the slot's place in the
-   * eviction order.
+   * Overwrites the id at index `slot` of the ring buffer. The new id is the one passed to the latest call of `find` or
+   * `findBytes`, which must not have found it. It will be evicted when the overwritten id would have been.
    */
   replace(slot: number): void {
     this.#unlink(slot);

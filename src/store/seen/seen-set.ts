@@ -14,9 +14,9 @@ import type { IdHashKey } from './id-ring.ts';
 import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**
- * While a full seen-set has no id older than this many time buckets, eviction is fair, not FIFO: it takes an id of the
- * peer that sent the most, so that a flood cannot push out the ids of other peers. The buckets span 24 hours
- * (our choice).
+ * The number of the seen-set's time buckets (six-hour periods) in 24 hours (our choice). A full seen-set normally
+ * evicts its oldest id. But if even that id is younger than this, the set evicts an id from the peer that sent the most
+ * rumors instead, so that one flooding peer cannot push out the recent ids from other peers.
  */
 const FAIR_BUCKETS: number = (24 * 60 * 60 * 1000) / BUCKET_MS;
 /**
@@ -58,9 +58,10 @@ export class SeenSet {
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * When the set is full of recent ids, a new id overwrites one from the peer that sent the most, which a scan of the
-   * ring buffer finds. The next scan resumes this many slots after the oldest id. It does not start over when another
-   * peer becomes the top sender, since that would evict the new ids that were just written to the earlier slots.
+   * The position at which the next search for an id to evict starts, in slots after the oldest id in the ring buffer.
+   * When the set is full of recent ids, each new id overwrites one from the peer that has sent the most, which this
+   * search finds. The position is not reset when a different peer has sent the most: a search from the start would
+   * evict the new ids that have just been written to the slots before this position.
    */
   #searchFrom = 0;
   #added = 0;
@@ -85,16 +86,18 @@ export class SeenSet {
   }
 
   /**
-   * The number of ids ever appended to the ring buffer. When the set is full of recent ids, a new id instead overwrites
-   * one from the peer that sent the most, and does not count here.
+   * The number of ids ever appended to the ring buffer that holds the seen-set. Not every new id is appended: when the
+   * set is full and all its ids are less than about a day old, a new id normally overwrites, in place, an id received
+   * from the peer that sent the most. Such an overwrite is not counted.
    */
   get added(): number {
     return this.#added;
   }
 
   /**
-   * The number of ids that have left the oldest end of the ring, by expiry or FIFO eviction. An id that a new one
-   * overwrote in place, as happens when the set is full of recent ids, does not count.
+   * The number of rumor ids that have ever been removed from the oldest end of the seen-set's ring buffer, by expiry or
+   * FIFO eviction. It excludes ids that were overwritten in place: when the set is full and all its ids are less than a
+   * day old, a new id overwrites one from the peer that sent the most.
    */
   get dropped(): number {
     return this.#added - this.#ring.size;
@@ -115,10 +118,12 @@ export class SeenSet {
   }
 
   /**
-   * Adds an id. If the id is known, the higher hop count wins, and the flags `delivered` and `relayed` are never
-   * cleared.
-   * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
-   * @param bucket the current time bucket, never below that of the previous call
+   * Adds a rumor's id to the seen-set. If the id is already there, its entry keeps the higher of the two hop counts,
+   * and stays marked as delivered to the app (`delivered`) or sent to peers (`relayed`) if it was before.
+   * @param tag a 16-bit hash of the id of the peer that sent the rumor, so that a full set can evict the ids of the
+   *   peer that sent the most. See sender-hashes-for-fair-eviction.ts
+   * @param bucket the number of the current six-hour period, whose ids expire together. It must not be lower than in
+   *   the previous call
    */
   merge(entry: Remembered, tag: number, bucket: number): void {
     const state = packSeen(entry);

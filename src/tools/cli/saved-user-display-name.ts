@@ -1,6 +1,7 @@
 /**
- * Persists the user's display name: the last `--name` given for a directory, or else the system's user name. The
- * command passes that name to the node, where a later rename, as on the page, overrides it.
+ * Saves the user's display name in a node's data directory. It is the last `--name` given to the `hearsay` command for
+ * that directory, or else the operating system's user name. The command starts the node with that name, but a name that
+ * the user chooses later, as on the web page, overrides it.
  */
 import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';

@@ -43,15 +43,18 @@ export class GossipAppObserver {
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
   /**
-   * Records that a message crossed a link, for messages that the page's view model does not have yet. Each record waits
-   * here until its message is added to the view model, which may never happen.
+   * Reports that this node sent a gossip message to a peer or received it from one, for messages that the web page does
+   * not list yet. Each report is buffered here until its message is added to the page, which may never happen.
    */
   readonly #early = new Map<string, HopView>();
   readonly #changed = new Set<string>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #archive: SavedGossipMessages | undefined;
 
-  /** @param seesAll whether another source reports every transmission to the view model, as the demo does */
+  /**
+   * @param seesAll true if other code already tells the page's view model each time that a message crosses a link, as
+   *   in the demo. This observer then does not report those crossings again
+   */
   constructor(our: PeerId, app: ShownApp, model: ViewModel, seesAll: boolean) {
     [this.#our, this.#app, this.#model] = [our, app, model];
     const all = this.#subscription;

@@ -63,8 +63,9 @@ export class GroupObserver {
   #warn(event: GroupEvent): void {
     const { name, people } = this.#group;
     const text = eventText(event, people);
-    // Log an urgent event, for which `eventText` returns a sentence, without naming a peer. The page displays a warning
-    // that names no peer in every conversation, whereas one that names a peer appears only in the activity log.
+    // `eventText` returns a sentence only for an event that the user should see at once. Log such an event with no peer
+    // attached, because the page then shows it as a warning in every conversation. An event with a peer attached
+    // appears only in the activity log.
     if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
     else
       this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);

@@ -225,7 +225,10 @@ export class NodeBackend implements PageSource {
     }
   }
 
-  /** Adds a pal. If this undoes the last removal, it restores all of that friend's devices and labels. */
+  /**
+   * Adds a pal. If the peer is the friend whom the user most recently removed on the web page, this undoes that
+   * removal: all of the friend's devices become pals again, with their former labels.
+   */
   async #meet(peer: PeerId): Promise<void> {
     const { devices, lists } = this.#parted?.id === peer ? this.#parted : { devices: [peer], lists: [] };
     await Promise.all(devices.map((device) => this.#given.node.pals.meet(device, lists)));

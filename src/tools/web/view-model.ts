@@ -36,8 +36,9 @@ const MAX_HOPS = 2_000;
 const MAX_FILES = 1_000;
 
 /**
- * The states of a message's delivery to one peer, from "the peer has it" down to "the `tell` policy excludes the peer".
- * For a person with several devices, the page shows whichever of their states comes first in this list.
+ * The states that a message's delivery to one device can have, ordered from the most advanced (the device has the
+ * message) to the least (this node's `tell` policy forbids sending it there). For a person with several devices, the
+ * web page shows the most advanced of their states.
  */
 const STATE_PRIORITY: readonly DeliveryView['state'][] = ['had', 'has', 'here', 'sent', 'waiting', 'away', 'refused'];
 
@@ -97,7 +98,8 @@ export class ViewModel {
 
   /** Inserts or replaces a message. */
   message(given: MessageView): void {
-    // Map a gossip message's devices to their people. Group messages already refer to people.
+    // A message outside any group came by gossip, and identifies its sender and recipients by device. Replace those
+    // device ids with the ids of the people who own the devices. A group message already has person ids.
     const message = given.group === undefined ? this.#ofPeople(given) : given;
     if (isSame(this.#messages.get(message.id), message)) return;
     upsertRecent(this.#messages, message);
@@ -115,7 +117,10 @@ export class ViewModel {
     this.#emit({ is: 'file', file });
   }
 
-  /** Records a message's transmission between two people only once, since a peer may resend a message without end. */
+  /**
+   * Records, for display on the web page, that one person sent a message to another over a link. A repeat of the same
+   * transmission is ignored, since a peer may resend a message any number of times.
+   */
   hop(given: HopView): void {
     const hop = { ...given, from: this.#personOf(given.from), to: this.#personOf(given.to) };
     if (hop.from === hop.to) return; // A hop between two devices of one person is not shown.

@@ -207,9 +207,10 @@ export class SecureChannel {
   }
 
   /**
-   * Sends a bulk transfer outside the frames, without copying. The caller must have encrypted the bytes, and the peer
-   * must have requested them, because not every release understands bulk transfers. Does nothing after `goaway` or once
-   * closed.
+   * Sends a bulk transfer: large data that go onto the connection as they are, without being copied into the channel's
+   * encrypted frames. So the caller must have encrypted the bytes. The peer must have requested them, because not every
+   * release understands bulk transfers. Does nothing once the channel is closed, or this side has announced that it
+   * will close it (`goaway`).
    * @param label a few bytes by which the peer identifies the transfer
    */
   sendBulk(label: Uint8Array, parts: readonly Uint8Array[]): void {

@@ -31,7 +31,10 @@ export const CHUNK_BYTES: number = 32 * 1024;
 /** Longest message: the largest payload, 1 MiB, with 4 KiB for headers. */
 export const MAX_CHANNEL_MESSAGE_BYTES: number = 1024 * 1024 + 4 * 1024;
 
-/** Longest reason of a goaway, in characters. */
+/**
+ * The maximum length, in characters, of the reason given in a `goaway`: the control record by which one end of a
+ * connection announces that it will send nothing more.
+ */
 export const MAX_REASON_LENGTH = 64;
 
 /**
@@ -186,7 +189,8 @@ function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): U
 /** Parses frames and reassembles chunked messages. After a fault the reader is unusable. */
 export class ChannelFrameReader {
   /**
-   * The chunks so far of an unfinished message. Copied, or a chunk of one byte would keep its whole frame in memory.
+   * The reassembly buffer for a message that arrives in several chunks. Each chunk is copied into it, because a view of
+   * even a one-byte chunk would keep the whole received frame in memory.
    */
   #assembly = NONE;
   #assembled = 0;

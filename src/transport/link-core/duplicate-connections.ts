@@ -40,7 +40,9 @@ export class DuplicateConnections {
   }
 
   /**
-   * Moves the link to another connection to the same peer, if there is one on which this node has not sent goaway yet.
+   * Moves a link from the connection `lost` to a duplicate connection to the same peer. The duplicate is usable only if
+   * this node has not yet sent `goaway` on it, the frame that announces that its sender will send nothing more.
+   * @returns whether there was such a connection
    */
   fallBack(lost: ConnectionState): boolean {
     const spare = this.#context.connections.in('losing').find((other) => other.peer === lost.peer && !other.saidGoaway);

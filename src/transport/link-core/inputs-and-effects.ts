@@ -84,7 +84,10 @@ export type LinkInput =
 
 /** An effect that the link core asks its I/O adapter to perform. */
 export type LinkEffect =
-  /** Dial the address that the I/O adapter was asked to dial under this connection id, then run the handshake. */
+  /**
+   * Open the connection with this id and run the handshake. This effect approves the I/O adapter's earlier
+   * `DialRequested` input with the same id, so the adapter already knows where to connect.
+   */
   | { readonly type: 'Dial'; readonly connection: ConnectionId }
   /** Refuse a connection: with a goaway if it is authenticated, silently if not. */
   | { readonly type: 'Refuse'; readonly connection: ConnectionId; readonly reason: string }
@@ -96,9 +99,15 @@ export type LinkEffect =
   | { readonly type: 'Down'; readonly peer: PeerId; readonly reason: string; readonly isBroken: boolean }
   /** A congested link can take messages again. */
   | { readonly type: 'Drained'; readonly peer: PeerId }
-  /** Send goaway, and keep reading. */
+  /**
+   * Send the peer a `goaway` control message, which announces that this node will send nothing more on this connection.
+   * Keep the connection open, and go on reading from it.
+   */
   | { readonly type: 'Goaway'; readonly connection: ConnectionId; readonly reason: string }
-  /** Send goaway, flush the buffer, and close. */
+  /**
+   * Tells the peer that this node will send nothing more on the connection (a `goaway` message), flushes the send
+   * buffer, and closes the connection.
+   */
   | { readonly type: 'Close'; readonly connection: ConnectionId; readonly reason: string }
   /** Close at once, in any state. */
   | { readonly type: 'Terminate'; readonly connection: ConnectionId; readonly reason: string }

@@ -120,8 +120,9 @@ export class LinkCore {
     const { connections, limits, closing, nowMs } = this.#context;
     const ofPrefix =
       hostPrefix === '' ? 0 : connections.in('accepted').filter((other) => other.hostPrefix === hostPrefix).length;
-    // Limit the pending handshakes from one IP address range to `maxHalfOpenPerPrefix`. All callers that come through
-    // one relay share that same limit, so one range behind a relay gets only half of it, which leaves room for others.
+    // Limit the pending handshakes from one IP address range to `maxHalfOpenPerPrefix`. The same number also limits the
+    // total of pending handshakes that arrive through one relay. So an address range whose connections come through a
+    // relay is allowed only half as many, and cannot crowd out the other peers that use that relay.
     const hasRoom = ofPrefix < limits.maxHalfOpenPerPrefix * (relayHost === undefined ? 1 : 1 / 2);
     if (closing || !hasRoom)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });
@@ -133,8 +134,9 @@ export class LinkCore {
   }
 
   /**
-   * The inbound connections with an unfinished handshake that may be evicted for a new one, oldest first. The list is
-   * empty while the limits on such connections are not reached.
+   * Returns the half-open connections (inbound, with an unfinished handshake) that may be closed to make room for a new
+   * one, oldest first. The list is empty unless the number of half-open connections has reached its limit, either in
+   * total or for the relay through which the new connection came (`relayHost`).
    */
   #halfOpenToEvict(relayHost: string | undefined): readonly ConnectionState[] {
     const { connections, limits } = this.#context;
@@ -167,8 +169,9 @@ export class LinkCore {
   }
 
   /**
-   * Evicts an idle link through a relay if idle links hold more than half of this node's circuits there. The relay
-   * allows few circuits, and cannot tell which ones this node needs.
+   * Closes one unused link that runs through the given relay, if the unused links there take up more than half of the
+   * circuits that a relay allows for one callee (`limits.maxCallsPerCallee`). This node has to free circuits itself,
+   * because the relay cannot tell which ones the node needs.
    */
   #freeRelayCircuits(relayHost: string): void {
     const { links, limits, needOf } = this.#context;

@@ -9,8 +9,8 @@ import type { LinkLimits, Reading } from './inputs-and-effects.ts';
 export const DRAIN_POLL_MS = 20;
 
 /**
- * A link whose send buffer exceeds this multiple of `maxStalledBytes` is closed at once, without waiting for
- * `stalledMs`.
+ * A link is normally closed once its send buffer has exceeded a size limit (`maxStalledBytes`) for a grace period
+ * (`stalledMs`). If the buffer exceeds this multiple of the size limit, the link is closed at once.
  */
 const HARD_STALL_FACTOR = 4;
 

@@ -13,8 +13,11 @@ import type { ConnectionId } from './inputs-and-effects.ts';
 const HEAD_BYTES = 64;
 
 /**
- * How a message relates to the expected sequence number. next: deliver it. early: its predecessors are still on a
- * slower connection. again: the number was used before, so the peer has begun a new link.
+ * How a received message's sequence number compares with the one that the link expects next.
+ * - `next`: it is the expected one, so the message can be delivered.
+ * - `early`: it is higher. The link is moving to a new connection, and earlier messages are still in flight on the old
+ *   one.
+ * - `again`: it is lower, and so was used before. The peer has begun a new link, and restarted its numbering.
  */
 export type MessageArrival = 'next' | 'early' | 'again';
 
@@ -31,7 +34,10 @@ export class ReorderBuffer {
     return this.#earlyBytes;
   }
 
-  /** Records that the peer continues on this connection, starting with sequence number `number`. */
+  /**
+   * Records that the peer has migrated the link to this connection, and that its next message on the connection has the
+   * sequence number `number`.
+   */
   resumed(connection: ConnectionId, number: number): void {
     this.#numbers.set(connection, number);
   }
@@ -70,7 +76,9 @@ export class ReorderBuffer {
   }
 
   /**
-   * Whether the next message in sequence is lost, because every open connection is already past its sequence number.
+   * Whether the link's next expected message can no longer arrive. While a link moves between connections, its messages
+   * are numbered across all of them, and each connection delivers in order. So the expected message is lost if the next
+   * message on every open connection will have a higher number.
    * @param open the connections that the peer may still use
    */
   isBroken(open: readonly ConnectionId[]): boolean {

@@ -16,7 +16,10 @@ export class LinkContext {
   closing = false;
   /** Monotonic time of the current step. */
   nowMs = 0;
-  /** The monotonic time of the next check of all links for silence and full send buffers. */
+  /**
+   * The monotonic time of the next health check of all links, which looks for peers that have stopped sending and for
+   * full send buffers.
+   */
   nextCheckMs: number = Infinity;
   effects: LinkEffect[] = [];
 
@@ -28,8 +31,9 @@ export class LinkContext {
   }
 
   /**
-   * Whether `maxLinks` allows another dial while `underWay` dials are pending. Only the links to peers that the user
-   * added or named by address count towards the limit, because all other links can be evicted.
+   * Whether the limit `maxLinks` allows another dial while `underWay` dials are pending. The pending dials count
+   * towards the limit, and so do the links to peers that the user added as pals or whose addresses the user gave. Other
+   * links do not count, because this node can close them to make room.
    */
   mayDial(underWay: number): boolean {
     const { maxLinks } = this.limits;

@@ -58,7 +58,10 @@ export class LinkEffectRunner {
     return this.#openLinks;
   }
 
-  /** The frame count and send-buffer size of each linked connection. */
+  /**
+   * For each open link, the number of frames received on its current connection, and the bytes in that connection's
+   * send buffer. They are used to detect dead and congested connections.
+   */
   get readings(): readonly Reading[] {
     return Array.from(this.#openLinks.values(), ({ connection, channel: { frames, bufferedBytes } }) => ({
       connection,

@@ -8,7 +8,10 @@ import type { EndpointDescription, HolePunchOptions } from './ice-dtls-parameter
 
 /** The timeout of a dial, the same as over WebSockets. */
 const DIAL_TIMEOUT_MS = 5_000;
-/** The timeout of a hole-punching attempt. Signalling may queue behind 1 MiB on a relayed link, which takes 8 s. */
+/**
+ * The timeout of a hole-punching attempt. The WebRTC offer and answer travel over a relayed link, where they may have
+ * to wait behind 1 MiB of other data. Relaying that much takes 8 s.
+ */
 const HOLE_PUNCH_TIMEOUT_MS = 30_000;
 
 /** The timeout of ICE candidate gathering. A STUN server that is online answers at once. */
@@ -94,8 +97,9 @@ function connect(
     const cancel = (): void => end.connection.terminate();
     const timeout = unref(setTimeout(cancel, timeoutMs));
     signal.addEventListener('abort', cancel, { once: true });
-    // Cancel in the next event-loop turn, because browsers handle it badly when a WebRTC connection is closed from
-    // within their own calls.
+    // If setting up the connection with the peer fails, close the connection in the next event-loop turn and not at
+    // once. Browsers handle it badly when a WebRTC connection is closed while one of their WebRTC calls is still
+    // running.
     agree(end).catch(() => nextTurn(cancel));
   });
 }

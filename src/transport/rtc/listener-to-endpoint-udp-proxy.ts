@@ -37,7 +37,10 @@ export class EndpointUdpProxy {
   readonly #port: EndpointUdpProxyPort;
   readonly #socket: Socket;
   readonly #timeout: NodeJS.Timeout;
-  /** The loopback UDP port of the local WebRTC endpoint behind this proxy, learned from the first packet it sends. */
+  /**
+   * The loopback UDP port of the local WebRTC peer connection, to which this proxy forwards the dialling peer's
+   * packets. It is `undefined` until that peer connection has sent the proxy a packet, whose source port reveals it.
+   */
   #nativePort: number | undefined;
   /** The dialling peer's latest packet, held until the proxy knows the port of the local WebRTC endpoint. */
   #packet: Buffer;

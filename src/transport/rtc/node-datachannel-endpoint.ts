@@ -11,7 +11,10 @@ import type { EndpointOptions, RtcEndpoint } from './dial-and-hole-punch.ts';
 
 export type Library = typeof nodeDatachannel;
 
-/** @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the package is not there */
+/**
+ * Loads the optional npm package `node-datachannel`, a native WebRTC library, on first use.
+ * @throws HearsayError `HEARSAY_NOT_SUPPORTED` if that package is not installed, or fails to load
+ */
 export const loadNative: () => Promise<Library> = lazily(async () => {
   try {
     return (await import('node-datachannel')).default;

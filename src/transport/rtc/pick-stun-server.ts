@@ -9,9 +9,9 @@ import { readSuccess, TRANSACTION_BYTES, writeBindingRequest } from './stun.ts';
 const TIMEOUT_MS = 500;
 
 /**
- * Returns the first of the STUN servers to answer a binding request, or all of them if none does. Given a list, the
- * WebRTC library `node-datachannel` asks only one server, picked at random, and that one may be unreachable behind its
- * router.
+ * Returns the first of the STUN servers to answer a binding request, or all of them if none does. This check is needed
+ * because the WebRTC library `node-datachannel` asks only one server of a list, picked at random, and that server may
+ * be behind a NAT and unreachable.
  */
 export async function firstStunServer(servers: readonly Candidate[]): Promise<readonly Candidate[]> {
   if (servers.length < 2) return servers;

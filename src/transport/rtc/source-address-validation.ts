@@ -11,8 +11,9 @@ import { ICE_TEXT } from './ice-dtls-parameters.ts';
 import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stun.ts';
 
 /**
- * The most STUN challenges that may await an answer (our choice). Even if 10,000 spoofed packets a second each cause a
- * challenge, that of a real caller stays for 100 ms, in which it can answer.
+ * The most dialling peers whose source address is being verified at one time (our choice). This node sends a STUN
+ * request to each such address, and remembers the request until it is answered or newer ones evict it. Even under a
+ * flood of 10,000 spoofed packets a second, a genuine peer has 100 ms to answer.
  */
 export const MAX_CHALLENGES = 1_024;
 /**
@@ -32,9 +33,10 @@ export interface UdpSender {
 /** The ICE credentials that a caller stated in its first packet. */
 export interface Caller extends UdpSender {
   /**
-   * The ICE username fragment by which the dialling peer addresses this node. There is no signalling, so the dialler
-   * uses it to carry its own ICE password in hex, followed by `/wait` or `/to/<reservation id>` if it wants to use this
-   * node as a circuit relay.
+   * The ICE username fragment by which the dialling peer addresses this node. The peers have no signalling channel over
+   * which to exchange ICE credentials, so the dialler puts its own ICE password, in hex, into this fragment. If it uses
+   * this node as a circuit relay, it appends `/wait` to wait there for incoming connections, or `/to/<reservation id>`
+   * to be connected to the peer that holds that reservation.
    */
   readonly called: string;
   readonly name: string;

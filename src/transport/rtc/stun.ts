@@ -144,7 +144,10 @@ function isGenuine(packet: Buffer, integrity: Buffer | undefined, password: stri
   return timingSafeEqual(integrityOf(before, password), integrity);
 }
 
-/** MESSAGE-INTEGRITY: an HMAC of all preceding bytes, whose length field includes the attribute (RFC 8489, 14.5). */
+/**
+ * Computes the value of STUN's MESSAGE-INTEGRITY attribute: an HMAC of the message's bytes before that attribute. For
+ * the HMAC, the length field in the message's header is set as if the attribute were already appended (RFC 8489, 14.5).
+ */
 function integrityOf(before: Buffer, password: string): Buffer {
   return createHmac('sha1', password)
     .update(withLength(before, before.length + 4 + INTEGRITY_BYTES))

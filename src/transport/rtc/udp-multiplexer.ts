@@ -29,7 +29,10 @@ export class UdpMultiplexer {
   readonly #stun = new StunResponder();
   /** For each caller's source address, the UDP proxy that forwards its packets to its native WebRTC endpoint. */
   readonly #proxies = new Map<string, EndpointUdpProxy>();
-  /** The current listener's handlers. Undefined after the listener has closed, while its connections stay open. */
+  /**
+   * The callbacks for incoming connections, set by the listener that currently uses these UDP sockets. `undefined` once
+   * that listener has closed. The sockets stay open after that for as long as existing connections use them.
+   */
   reception: InboundHandlers | undefined;
   readonly #onEmpty: () => void;
 
@@ -104,7 +107,8 @@ export class UdpMultiplexer {
   }
 
   /**
-   * Opens a local WebRTC endpoint, bound to loopback, for the dialling peer whose packets `proxy` forwards.
+   * Opens a WebRTC endpoint on the loopback interface for one peer that is dialling this node.
+   * @param proxy forwards that peer's packets between the listener's single public UDP port and the new endpoint
    * @returns the connection, or `undefined` if the system lacks the resources
    */
   #connect(proxy: EndpointUdpProxy, onOpen: (connection: Connection) => void): Connection | undefined {

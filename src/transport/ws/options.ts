@@ -50,8 +50,9 @@ export interface WsTransportOptions {
 }
 
 /**
- * The part of `http.IncomingMessage` and `http.ServerResponse` that is typed for the transport's option `page`, an HTTP
- * request handler that serves a web page. Most such handlers need no more.
+ * The WebSocket transport's option `page` is an HTTP request handler that serves a web page. This interface and
+ * {@link WebResponse} are the types of that handler's arguments: the subsets of Node's `http.IncomingMessage` and
+ * `http.ServerResponse` that most such handlers need.
  */
 export interface WebRequest {
   readonly url?: string | undefined;

@@ -16,7 +16,7 @@ interface Waiting {
  * @param ended called with the host of each destroyed socket
  */
 export function limitPendingUpgrades(server: Server, max: number, ended: (host: string) => void): void {
-  /** Sockets that have not upgraded yet, by remote address and port, oldest first. */
+  /** Sockets whose HTTP upgrade to WebSocket has not happened yet, by remote address and port, oldest first. */
   const waiting = new Map<string, Waiting>();
   server.on('connection', (socket) => {
     const name = nameOf(socket);

@@ -23,10 +23,10 @@ let buffer = Buffer.alloc(0);
 let used = 0;
 
 /**
- * Writes a message as one binary frame.
- * @param socket must have no unsent data. Frames are slices of a large shared buffer, and each frame that waits for a
- *   slow reader keeps its whole buffer in memory
- * @param message at most half of `BUFFER_BYTES`. It is copied
+ * Writes a message as one binary WebSocket frame.
+ * @param socket must have no unsent data, so that frames do not pile up behind a slow reader. Each frame is a slice of
+ *   a large buffer that all sockets share, and an unsent frame keeps that whole buffer from being garbage-collected
+ * @param message is copied into the shared buffer, and may be at most half as long as that buffer (`BUFFER_BYTES`)
  */
 export function writeFrame(socket: Duplex, message: Uint8Array, isClient: boolean, onSent?: () => void): void {
   const { length } = message;

@@ -364,17 +364,19 @@ function dial(
 }
 
 /**
- * Leaves the mask of outgoing frames (RFC 6455, 5.3) at zero, which saves the work of masking. Random masks keep a web
- * page from choosing the bytes that a browser sends, to fool a proxy (10.3). Nobody can choose this node's bytes: they
- * are encrypted, and the hello is random.
+ * Sets the masking key of outgoing WebSocket frames (RFC 6455, 5.3) to zero, which saves the work of masking. Random
+ * keys exist so that a web page cannot fool an HTTP proxy by choosing the bytes that a browser sends (RFC 6455, 10.3).
+ * No attacker can choose the bytes that this node sends: the first handshake message consists of the protocol versions
+ * and random-looking key material, and all data after the handshake are encrypted.
  */
 function noMask(mask: Buffer): void {
   mask.fill(0);
 }
 
 /**
- * Whether the other end answered, but not as hearsay does: without HTTP, without TLS, or with a wrong upgrade (errors
- * of `ws` have no code).
+ * Whether a dial error means that a server answered, but is not a hearsay node: it does not speak HTTP or TLS, or its
+ * response to the WebSocket upgrade request is invalid. Errors from the `ws` package have no `code`, so they are
+ * recognised by their message.
  */
 function isForeignAnswer(cause: unknown): boolean {
   const { code, message } = cause as NodeJS.ErrnoException;

@@ -36,7 +36,7 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
   readonly given: GossipConfig;
   /** The fields of the config that were changed at run time, as they were saved; `undefined` if none was. */
   readonly persisted: unknown;
-  /** The least `hops` with which `pass` may be on. @defaultValue 2 */
+  /** The lowest hop limit (`hops`) with which proxy passing (`pass`) may be turned on. @defaultValue 2 */
   readonly hopsToPass?: number;
   /**
    * Whether the agent saves its whole gossip config when it starts, so that this user keeps these settings even if a

@@ -13,8 +13,9 @@ type ListName = PalsList | 'neighbors';
 export type Refusal = 'blocked' | 'not-a-pal' | 'not-mutual' | 'no-label';
 
 /**
- * Holds the lists of targets, leeches and overlay neighbours, which never contain this node. `maxPals` bounds targets
- * and leeches, and the overlay bounds neighbours.
+ * Holds the lists of peers to which the `hear` and `tell` policy is applied: targets, leeches and overlay neighbours.
+ * They never contain this node. They need no size limit here, because the friend graph limits the number of targets and
+ * leeches (the node's limit `maxPals`), and HyParView limits the number of neighbours.
  */
 export class HearTellPeerPolicy {
   readonly #our: PeerId;

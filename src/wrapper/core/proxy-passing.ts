@@ -130,11 +130,13 @@ export class ProxyPassing<Body> {
   /**
    * Stops holding a rumor for proxy passing once a flooded copy arrives, which shows that it was published.
    *
-   * The exception is a copy that comes from the proxy to which this node passed the rumor, and has less than half of
-   * the rumor's hops left. That proxy may have sent it to nobody else, and forwarding such a copy would not spread it
-   * far enough. The threshold of half is our choice. An author that accepts no copy in time publishes its rumor itself,
-   * which can reveal it. If the copy had to have all its hops, that would happen to one author in ten; with half, it
-   * happens to one in 200.
+   * A copy is ignored if it comes from the proxy to which this node passed the rumor, and has fewer than half of the
+   * hops that the held rumor has. That proxy may have sent it to nobody else, and forwarding such a copy would not
+   * spread it far enough.
+   *
+   * The threshold of half is our choice. A stricter one harms anonymity: if an author ignores every copy until its
+   * embargo ends, it publishes the rumor itself, which can reveal it as the author. That would happen to one author in
+   * ten if a copy needed the full hop count, and happens to one in 200 with half.
    */
   publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
     const rumor = this.#held.get(id);

@@ -19,8 +19,9 @@ export const MISS_MS: number = 30 * 60_000;
 export const MAX_FAILURES = 3;
 export const BLOCKED_MS: number = 24 * 60 * 60_000;
 /**
- * An epoch, during which `pass: 'stem'` uses fixed proxies, lasts 10 minutes plus a random time of up to 60 s, so that
- * nodes do not all change their proxies at the same moment (our choice).
+ * With the option `pass: 'stem'`, a node uses the same peers as the next step of proxy passing for a period, called an
+ * epoch. An epoch lasts 10 minutes plus a random time of up to 60 s, so that nodes do not all choose new peers at the
+ * same moment (our choice).
  */
 export const EPOCH_MIN_MS = 600_000;
 export const EPOCH_SPREAD_MS = 60_000;
@@ -31,9 +32,10 @@ export const EPOCH_SPREAD_MS = 60_000;
  */
 export const DIFFUSERS_ONE_IN = 5;
 /**
- * The most peers in each of three maps: those that refused to be a proxy, those that failed as one, and those whose
- * rumors have a fixed next proxy (our choice). That is well above a node's default limit of 256 links. The bound is
- * needed because with `tell: 'anybody'` strangers can be proxies.
+ * The most peers in each of the three maps that proxy passing maintains (our choice): peers that refused to be a proxy,
+ * peers that did not get a rumor published in time as a proxy, and peers that pass rumors to this node, each with the
+ * proxy that gets those rumors next. The limit is well above a node's default of 256 links. It is needed because with
+ * `tell: 'anybody'` strangers can be proxies.
  */
 export const MAX_REMEMBERED = 1_000;
 
@@ -98,7 +100,10 @@ export class ProxySelector<Body> {
     remember(this.#failures, peer, { count, untilMs: nowMs + BLOCKED_MS });
   }
 
-  /** Clears a peer's failures, because a rumor that was passed to it was published. */
+  /**
+   * Resets the count of a peer's failures as a proxy, because this node passed it a rumor and then saw that rumor
+   * published.
+   */
   succeeded(peer: PeerId): void {
     this.#failures.delete(peer);
   }
@@ -117,9 +122,10 @@ export class ProxySelector<Body> {
     if (stands && !tried.has(fixed)) return fixed;
     const chosen = this.#palsFirst(candidates.filter((peer) => !tried.has(peer)));
     const hasRoom = own || fixed !== undefined || epoch.successors.size < MAX_REMEMBERED;
-    // With `pass: 'stem'`, all rumors that come from the same peer go to the same next proxy. Remember the chosen proxy
-    // for that purpose, unless a usable one is already remembered. In that case the remembered proxy was skipped only
-    // because this rumor has already visited it, and the new choice applies to this one rumor.
+    // With the option `pass: 'stem'` (Dandelion's stem phase), this node passes all rumors from one peer to the same
+    // proxy, so remember the choice. But keep a proxy that is already remembered for that peer and is still eligible.
+    // It was skipped only because this rumor came from it or was sent to it before, so the new choice is for this rumor
+    // alone.
     if (!stands && chosen !== undefined && hasRoom) epoch.successors.set(from, chosen);
     return chosen;
   }

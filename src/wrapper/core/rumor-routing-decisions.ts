@@ -12,15 +12,19 @@ import type { ProxyPassing } from './proxy-passing.ts';
 import { Quarantine } from './quarantine.ts';
 import type { QuarantineEntry, QuarantineLimits } from './quarantine.ts';
 
-/** The reason for refusing to be a rumor's proxy (Urbit's word). */
+/**
+ * The reason that this node gives a peer when it refuses a rumor that the peer hands it for proxy passing. The string
+ * is the same as in Urbit's `/lib/gossip`.
+ */
 export const REJECTED = 'gossip-rejected';
 
 type In<Body, T extends Input<Body>['type']> = Extract<Input<Body>, { type: T }>;
 
 /**
  * How to forward a received rumor. `delayMs` is the wait before it is forwarded. `leastReach` is a lower bound on its
- * remaining hops: with 1, it is forwarded even if it arrived without hops left. That is used for a rumor that this node
- * was holding as a proxy, since this node's subscribers may have no other source for it.
+ * remaining hops: with 1, it is forwarded even if it arrived without hops left. The value 1 is used when a flooded copy
+ * arrives of a rumor that this node still holds for proxy passing. This node may then never publish the held rumor, so
+ * the copy may be its subscribers' only chance to get it.
  */
 export interface Relaying {
   readonly delayMs: number;
@@ -53,9 +57,9 @@ export class RumorRoutingDecisions<Body> {
   relaying(id: RumorId, verdict: Verdict): Relaying {
     const { config, random } = this.#context;
     if (!isRelayed(verdict)) return NEVER;
-    // A flooded copy may arrive of a rumor that this node still holds for proxy passing. Forward that copy even if it
-    // has no hops left. This node may now drop the held rumor without ever publishing it, and its subscribers may have
-    // no other source for the rumor.
+    // This node may be holding a rumor for proxy passing when it receives the same rumor by flooding. That shows that
+    // the rumor has been published, so this node stops holding it, and will not publish it itself. Its subscribers may
+    // have no other source for the rumor, so forward the received copy for one hop, even if it has no hops left.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
     // With proxy passing on, peers must not be able to tell a forwarded rumor from one that this node wrote. So the
@@ -73,8 +77,9 @@ export class RumorRoutingDecisions<Body> {
     // With 0 hops, send nothing. Urbit's /lib/gossip decrements the hops before it checks for 0, and crashes.
     if (config.hops === 0 || most === 0)
       return this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    // With `pass: 'stem'`, every user's rumors start with the `hops` that the app passed to `withGossip`. A user's
-    // personal hop limit would show in the rumor, and could identify its author: test/rules.md#same-start.
+    // With `pass: 'stem'`, the stricter mode of proxy passing, a new rumor starts with the hop limit that the app's
+    // code passed to `withGossip`, which is the same for all users. A limit that the user has set is not used, since
+    // the rumor carries its hop count, and an unusual count could identify the author: test/rules.md#same-start.
     const hops = Math.min(most, config.pass === 'stem' ? given.hops : config.hops) - 1;
     if (config.pass === false)
       this.#context.emit({ type: 'Publish', id, hops, body, from: our, had: true, isHidden: false });
@@ -98,9 +103,9 @@ export class RumorRoutingDecisions<Body> {
     this.#passing.proxies.responded(from);
     this.#passing.publishedCopyReceived(id, from, hops);
     if (verdict.type !== 'unknown') return;
-    // This rumor is about to be saved for a later version of the app. With proxy passing on, the saved copy must not
-    // say which peer sent it, since that could reveal its author. This node's own id is saved instead, and means
-    // "unknown".
+    // This rumor has an unknown kind or mark, so it is quarantined: saved until a later version of the app can read it.
+    // With proxy passing on, the saved copy must not record which peer sent it, since that could reveal its author.
+    // This node's own id is saved as the sender instead, and stands for "sender unknown".
     const { config, our } = this.#context;
     this.#addToQuarantine(id, config.pass === false ? from : our, bytes, body);
   }
@@ -111,8 +116,9 @@ export class RumorRoutingDecisions<Body> {
    */
   poked({ id, from, hops: onWire, seen, verdict, bytes, body }: In<Body, 'RumorPoked'>): void {
     const { config, maxHops } = this.#context;
-    // Check for room to hold the rumor before checking whether it is a duplicate. In the other order, the reply would
-    // reveal to the sender whether this node had already seen the rumor.
+    // A peer asks this node to be a rumor's proxy. Check that the peer is within its quota of rumors held at this node
+    // before checking whether the rumor is a duplicate. In the other order, a peer over its quota would be refused only
+    // for new rumors, which would reveal whether this node had already seen the rumor.
     const hasRoom = config.pass === false || this.#passing.admits(from, bytes);
     if (!this.#context.mayHear(from) || config.hops === 0 || !hasRoom)
       return this.#context.emit({ type: 'Refuse', reason: REJECTED });

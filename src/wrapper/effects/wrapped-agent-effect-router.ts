@@ -15,7 +15,10 @@ import type { Input } from '../core/inputs-and-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
 
-/** Replaces an effect of the wrapped agent: an effect for the host, or an input for the core. */
+/**
+ * An effect that the agent inside `withGossip` returned, sorted by its destination: either an `effect` for the host to
+ * carry out, or an `input` for the gossip protocol's state machine.
+ */
 export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
 
 /** The options of `withGossip` that are fixed in code, and never saved. */

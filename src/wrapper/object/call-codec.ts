@@ -32,7 +32,10 @@ export interface Call {
   readonly payload: Uint8Array;
   /** The call's author, proven by a signature. Absent if the author had proxy passing on, and so did not sign. */
   readonly by?: PeerId;
-  /** The call had hops left at this node, so new subscribers may receive it. */
+  /**
+   * Whether the rumor that carried this method call still had hops left at this node. If so, this node may send the
+   * call to peers that subscribe later.
+   */
   readonly mayTravel: boolean;
   /**
    * Set if this device made the call while its hop limit was 0, which keeps calls local. Such a call is never sent to a
@@ -42,8 +45,8 @@ export interface Call {
 }
 
 /**
- * A method call in the form in which the object's agent hands it to `withGossip` for publishing, and receives it from
- * there.
+ * A method call on a replicated object, as the data of a rumor. The agent that runs the object passes local calls to
+ * `withGossip` in this form for publishing, and receives the calls of other nodes in the same form.
  */
 export interface CallMessage {
   readonly count: number;

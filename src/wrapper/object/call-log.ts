@@ -19,31 +19,43 @@ export interface Snapshot {
   readonly last: CallPosition;
   /** The Lamport clock when the snapshot was taken. */
   readonly clock: number;
-  /** Identifies the app's code that computed `state`. A snapshot of another version is ignored, and computed anew. */
+  /**
+   * Identifies the code that computed the saved state. It combines the version of the snapshot encoding, the app's
+   * option `snapshot.version`, and the names of the object's shared methods. If the running code has another version,
+   * the snapshot is ignored, and the object is rebuilt by replaying all logged calls.
+   */
   readonly version: string;
-  /** The encoded state, so that each load decodes a copy of its own. */
+  /**
+   * The object's state at the time of the snapshot. It is stored as bytes, so that each rollback to the snapshot
+   * decodes a fresh copy, which later method calls can mutate without changing the snapshot.
+   */
   readonly state: Uint8Array;
   /**
-   * A newer copy of the object's state, which shortens the replay when the agent starts. The snapshot's own state is
-   * kept as well, because a call that arrives out of order may need a rollback to that older state.
+   * A second, more recent copy of the object's state, so that fewer logged method calls have to be replayed when the
+   * agent starts. The older copy, in this snapshot's `state` field, is still needed: a call that arrives out of order
+   * may sort before calls in the recent copy, and the object is then rolled back to the older one.
    */
   readonly tip?: SnapshotTip;
 }
 
 /**
- * A copy of a logged object's state that is newer than its snapshot, and is stored beside it to shorten the replay when
- * the agent starts. It includes the snapshot's calls and some later ones.
+ * A second, newer copy of a logged object's state, which is saved beside the object's snapshot. It is the snapshot's
+ * state with some later method calls applied, so fewer calls have to be replayed when the agent starts.
  */
 export interface SnapshotTip extends Omit<Snapshot, 'tip' | 'version'> {
   /**
-   * The ids of the method calls that were applied to the object between its snapshot and this later copy of its state.
-   * They are joined by commas, since one string decodes faster than a hundred.
+   * The ids of the method calls that a logged object received after its snapshot, and whose effects are included in
+   * `state`, a newer copy of the object's state. The ids are joined by commas, since one string decodes faster than a
+   * hundred.
    */
   readonly ids: string;
 }
 
 interface SavedSnapshot extends Snapshot {
-  /** The number of segments (saved values that each pack the calls of one snapshot), which are numbered from 0. */
+  /**
+   * The number of stored batches of the object's method calls. Whenever a snapshot is taken, the calls that it includes
+   * and the previous snapshot did not, if any, are saved together as one batch. The batches are numbered from 0.
+   */
   readonly segments: number;
 }
 
@@ -54,9 +66,10 @@ interface SavedSnapshot extends Snapshot {
 export class CallLog {
   readonly #saved: Bowl['saved'];
   /**
-   * The ids of the calls that the object's snapshot covers, for detecting duplicates among them. Those calls are stored
-   * in numbered batches, and `segments` counts the batches whose ids have been loaded so far. They are loaded only when
-   * a call arrives that sorts before the snapshot's last call.
+   * An index for detecting duplicate method calls. `ids` has the ids of calls whose effects are already in the snapshot
+   * of the object's state. Those calls are stored in batches, and `segments` is the number of batches that have been
+   * read into the index. The batches are read only when a call arrives that does not sort after the snapshot's last
+   * call.
    */
   readonly #index = { ids: new Set<string>(), segments: 0 };
 
@@ -79,15 +92,18 @@ export class CallLog {
     return index.ids.has(call.id);
   }
 
-  /** The calls that no snapshot covers yet, in their total order. Each is still a saved value of its own. */
+  /**
+   * The logged method calls that the object's latest snapshot does not include, in replay order. Each is still stored
+   * under its own key, whereas the calls that a snapshot includes are stored in batches.
+   */
   unpacked(): readonly Call[] {
     return this.besides([])!;
   }
 
   /**
-   * The calls that no snapshot covers yet, except those in `ids`, in their total order. Only the returned calls are
-   * decoded.
-   * @returns `undefined` if a call in `ids` is missing, or a snapshot covers it
+   * Returns the logged method calls that the snapshot of the object's state does not include yet, in their total order.
+   * The calls listed in `ids` are left out, and are not decoded.
+   * @returns `undefined` if a call listed in `ids` is not in the log, or is already included in the snapshot
    */
   besides(ids: readonly string[]): readonly Call[] | undefined {
     const keys = new Set([...this.#saved.keys()].filter((key) => key.startsWith(CALLS)));
@@ -109,8 +125,9 @@ export class CallLog {
   }
 
   /**
-   * Replaces the snapshot, and moves the calls that it newly covers into one saved value (a segment). The new
-   * snapshot's last call must not sort before that of the previous snapshot.
+   * Replaces a logged object's snapshot, and compacts its log: the method calls that the new snapshot includes, and
+   * that are still saved one by one, are moved into a single saved value. In the total order of calls, the new snapshot
+   * must reach at least as far as the previous one.
    * @returns effects, of which the last saves the snapshot
    */
   pack(snapshot: Snapshot): readonly Effect[] {
@@ -125,8 +142,9 @@ export class CallLog {
   }
 
   /**
-   * Saves a newer copy of the object's state (the tip) beside the stored snapshot, to shorten the replay at the next
-   * start. That is cheaper than a new snapshot, which would have to decode the logged calls to pack them into a batch.
+   * Saves `tip`, a copy of the object's state that is newer than the stored snapshot, beside that snapshot, so that the
+   * next start has fewer method calls to replay. This is cheaper than replacing the snapshot, which also involves
+   * decoding the logged calls that the new snapshot covers and rewriting them as a single saved value.
    */
   addTip(tip: SnapshotTip): Effect {
     return save(SNAPSHOT, { ...this.#snapshot, tip });

@@ -44,8 +44,9 @@ export function objectAgent(target: CheckedObject): {
     return current.replica.replay(bowl);
   };
   /**
-   * Returns the object's runtime state since the agent last started. It is `undefined` if that start was refused
-   * because another app owns the object.
+   * Returns the replication state, such as the log of method calls, that the agent's current run has for the app's
+   * object under `withGossip`. Only one agent at a time may replicate an object, so the result is `undefined` if this
+   * run failed to start because another agent was already using the same object.
    */
   const runOf = ({ run }: Bowl): ObjectRun | undefined => (owners.get(target.object) === run ? current : undefined);
   const agent: Agent = {
@@ -77,8 +78,9 @@ class ObjectRun {
   readonly #codec: CallCodec;
   readonly #log: CallLog;
   /**
-   * The last method call that was applied to the object. If the agent's event that applied it fails, the host drops the
-   * effect that would have logged the call, so {@link undo} has to roll it back.
+   * The last method call that was applied to the logged object. A call changes the object in memory at once, but
+   * reaches the call log only when the agent's current event commits. If that event fails, {@link undo} finds this call
+   * missing from the log, and rolls the object back.
    */
   #latest: Call | undefined;
 
@@ -117,10 +119,10 @@ class ObjectRun {
     if (sign.type !== 'fact' || sign.id === undefined || !this.#codec.has(sign.mark)) return [];
     const { id, mark: method, by } = sign;
     const { count, payload } = sign.data as CallMessage;
-    // Decide whether this call may later be sent to new subscribers. It may not if the seen-set says that its rumor has
-    // no hops left. Nor may it if `replayed` is set, which marks a call that an earlier version of the app could not
-    // read and saved for later. A call that is missing from the seen-set is being held here for proxy passing, so it
-    // still has all its hops and may be sent.
+    // Decide whether this method call on the replicated object may later be sent to new subscribers. It may not if the
+    // seen-set says that its rumor has no hops left. Nor may it if the rumor comes out of quarantine (`sign.replayed`),
+    // where it was saved because an earlier version of the app could not read it. If the seen-set lacks the rumor, the
+    // rumor is still on the random walk of proxy passing, so it has all its hops left and may be sent.
     const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
     const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
     if (this.#log.has(call)) return [];
@@ -135,13 +137,15 @@ class ObjectRun {
   }
 
   /**
-   * Returns the logged calls to send to a new subscriber: every call that has hops left at this node. The same rule
-   * applies to this node's own calls: sending them regardless would reveal their author, whom proxy passing is meant to
-   * hide.
+   * Returns the object's logged method calls that a new subscriber should get. Each call travels as a rumor, and is
+   * sent if that rumor has hops left at this node. This node's own calls get no exception, since that would reveal
+   * their author, whom proxy passing is meant to hide.
    *
-   * A signed call is sent even without hops left in two cases: if the subscriber is another device of this node's user
-   * or of the call's author, and if another device of this node's user made the call, since that device would send it
-   * too. A call that this device made with `hops: 0` is never sent.
+   * A call that carries its author's signature is also sent with no hops left if:
+   * - the subscriber is another device of this node's user, or of the call's author; or
+   * - another device of this node's user made the call. That device would give it to its own new subscribers, too.
+   *
+   * A call that this device made with `hops: 0` is never sent.
    */
   greeting({ our, src, seen, trust }: Bowl): readonly Effect[] {
     const personOf = (device: PeerId): PeerId => trust?.personOf?.(device) ?? device;

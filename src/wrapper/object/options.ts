@@ -42,7 +42,10 @@ export interface SnapshotOptions<State = unknown> {
   readonly version?: string | number;
 }
 
-/** The options that say how an object's calls are applied. */
+/**
+ * The options of `withGossip` that say how it applies replicated method calls to a plain object, and how it rebuilds
+ * that object's state.
+ */
 export interface ObjectRules<By extends boolean = boolean, State = unknown> {
   /**
    * Returns the object to its state before any call. With it, nodes that have the same calls have the same state: at

@@ -32,9 +32,10 @@ export const SNAPSHOT_LAG = 100;
  */
 const SNAPSHOT_AT_START = 100;
 /**
- * If the agent replays at least this many calls after the snapshot when it starts, it saves the object's resulting
- * state beside the snapshot ({@link SnapshotTip}), so that the next start can skip those calls (our choice). Replaying
- * this many calls takes about 2 ms.
+ * When the agent starts, it rebuilds the object by loading its latest snapshot and replaying the method calls logged
+ * since. If it replays at least this many (our choice), it also saves the resulting state, so that the next start can
+ * skip those calls. That state ({@link SnapshotTip}) does not replace the snapshot. Replaying this many calls takes
+ * about 2 ms.
  */
 export const TIP_AFTER = 25;
 /**
@@ -65,8 +66,9 @@ export interface OrderedCall extends CallPosition {
   readonly method: string;
   readonly by?: PeerId;
   /**
-   * Identifies the call when checking whether it has already been applied. It is set only for calls in a group, whose
-   * `id` will not do: `id` contains the author's id, which can change when two groups merge.
+   * A stable identifier of the method call, for checking whether it has already been applied. It is set only if the
+   * object is replicated in a group. There, the call's `id` is not stable: it contains the author's person id, and the
+   * local user's person id can change when their private group is merged into another group.
    */
   readonly key?: string;
 }
@@ -81,9 +83,9 @@ export interface ReplicaLog<Call> {
   flush?(): void;
   unpacked(): readonly Call[];
   /**
-   * Saves a copy of the object's state that is newer than the stored snapshot, to shorten the replay at the next start.
-   * A call log that implements this must also implement `besides`, which lists the calls that remain to be replayed
-   * after loading that copy.
+   * Saves a copy of the object's state that is newer than the stored snapshot, so that the next start has fewer method
+   * calls to replay. An implementation that provides this optional method must also provide {@link besides}, which
+   * returns the logged calls that the copy does not include yet.
    */
   addTip?(tip: SnapshotTip): Effect;
   besides?(ids: readonly string[]): readonly Call[] | undefined;
@@ -96,8 +98,9 @@ interface Rewound<Call> {
   /** The calls to apply, in order. */
   readonly calls: readonly Call[];
   /**
-   * The saved state to which the object was rolled back: its snapshot, or a newer copy of its state that is stored
-   * beside the snapshot. Absent if the replay starts without a saved state.
+   * The saved state that was loaded into the object to roll it back, with the position of the last method call that
+   * this state includes. It is the object's snapshot, or a more recent state that was saved in addition to shorten the
+   * replay at the next start. Absent if the replay starts without a saved state.
    */
   readonly from?: Pick<Snapshot, 'last' | 'state'>;
   /**
@@ -129,7 +132,10 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   /** The position of the applied call that sorts last. A new call that sorts before it is out of order. */
   #last: CallPosition | undefined;
   #isOutOfOrder = false;
-  /** The number of calls that the next start would replay. */
+  /**
+   * The number of logged method calls after the object's latest snapshot. If the agent restarted now, it would replay
+   * these calls to rebuild the object.
+   */
   #sinceSnapshot = 0;
   /**
    * Whether snapshots are taken. After one fails, this stays false until the agent restarts: otherwise a snapshot would
@@ -137,9 +143,9 @@ export class RollbackReplayObject<Call extends OrderedCall> {
    */
   #takesSnapshots: boolean;
   /**
-   * True from the agent's start until the object is first rolled back for a replay of its method calls. A second, newer
-   * copy of the object's state may be stored beside its snapshot to speed up the start, and only this first replay may
-   * begin from that copy.
+   * True from the agent's start until the logged object is first rebuilt by replaying its method calls. A replay
+   * normally begins at the object's snapshot. To speed up the start, a more recent copy of the object's state may be
+   * saved as well, and only this first replay may begin at that copy.
    */
   #isStart = true;
   /**
@@ -169,7 +175,11 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     return this.#isOutOfOrder || (this.#takesSnapshots && this.#sinceSnapshot >= SNAPSHOT_EVERY + SNAPSHOT_LAG);
   }
 
-  /** A token that changes when a replay begins or the agent stops, so that work in progress can detect either. */
+  /**
+   * An empty object that is compared by identity. It is replaced when the agent stops, and when a replay of the logged
+   * method calls begins to rebuild the app's object. Asynchronous work compares it with an earlier value to detect that
+   * either has happened meanwhile.
+   */
   get epoch(): object {
     return this.#epoch;
   }
@@ -235,7 +245,10 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     });
   }
 
-  /** Cancels any replay, because the agent has stopped, and another agent or a restarted one may now own the object. */
+  /**
+   * Cancels any replay of logged method calls that is in progress. Call it when the agent that wraps the app's object
+   * stops: the app may pass the same object to a new or restarted agent, and the old replay must not go on changing it.
+   */
   stop(): void {
     this.#epoch = {};
   }
@@ -270,10 +283,12 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   /**
-   * Shortens the replay of method calls at startup by beginning at the tip, a saved copy of the object's state that is
-   * newer than the snapshot. Returns `undefined` if there is no tip, or if it cannot be used. That is the case if a
-   * call has since arrived that sorts before the tip's last call, or if this replay is due to take a new snapshot,
-   * which must capture an older state than the tip's.
+   * At startup, the object is rebuilt by replaying the method calls logged since its snapshot. This shortens that
+   * replay by beginning at `tip`, a newer copy of the object's state that is saved beside the snapshot.
+   *
+   * Returns `undefined` if there is no such copy, or if it cannot be used. It cannot be used if a call has since
+   * arrived that sorts before the last call in the copy. Nor can it if a new snapshot is due: a snapshot leaves out the
+   * newest calls, so the replay may have to pass through a state older than the copy.
    */
   #fromTip({ tip }: Snapshot): Required<Rewound<Call>> | undefined {
     if (!this.#isStart || tip === undefined) return undefined;
@@ -286,11 +301,12 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 
   /**
-   * Saves a copy of the object's current state beside its older snapshot, so that the next start has fewer method calls
-   * to replay.
-   * @param skipped if the object was just restored from an earlier such copy, the ids of the calls that this earlier
-   *   copy added to the snapshot
-   * @param calls the other calls that were applied to the object since the snapshot
+   * Saves a copy of the object's current state in addition to its snapshot, which lags behind the newest method calls.
+   * The next start can load the copy, and so has fewer calls to replay. The two lists below together cover all calls
+   * since the snapshot.
+   * @param skipped the ids of the calls that this start did not replay, because it loaded a previously saved copy that
+   *   already included them
+   * @param calls the calls after the snapshot that this start did replay
    */
   #addTip(snapshot: Snapshot, skipped: readonly string[], calls: readonly Call[], bowl: Bowl, effects: Effect[]): void {
     if (this.#log.addTip === undefined || calls.length < TIP_AFTER || snapshot.state.length > MAX_TIP_BYTES) return;
@@ -300,15 +316,18 @@ export class RollbackReplayObject<Call extends OrderedCall> {
       const state = encodeState(this.#target.snapshot!.save());
       const tip: SnapshotTip = { last: { count, id }, clock: this.clock, state, ids };
       if (state.length > MAX_TIP_BYTES) return;
-      // The copy of the object's current state (`tip`) shares one saved value with the snapshot. If this replay has
-      // only just taken the snapshot, that value is not stored yet, so rebuild it with `pack`. Use only the last effect
-      // that `pack` returns, which writes the value: its other effects were already queued when the snapshot was taken.
+      // Build the effect that saves `tip`, the copy of the object's current state. That copy is stored in the same
+      // saved value as the object's older snapshot. If the snapshot was taken during the current replay of method
+      // calls, the value is not stored yet and cannot be extended. In that case, generate the effects that save a
+      // snapshot (`pack`) again, now with the copy included, and use only the last one, which writes the value. The
+      // others were already queued when the snapshot was taken.
       const saved =
         snapshot === this.#log.snapshot ? this.#log.addTip(tip) : this.#log.pack({ ...snapshot, tip }).at(-1)!;
       effects.push(bowl.check([...effects, saved]).at(-1)!);
     } catch {
-      // Ignore a failure to save the copy of the object's current state. The copy only speeds up the next start, which
-      // can replay the calls instead. If the error persists, the next attempt at a full snapshot reports it.
+      // Ignore a failure to save this extra copy of the object's state, which is newer than the object's regular
+      // snapshot. Without it, the next start merely replays more method calls. If the error persists, it is reported
+      // when the next regular snapshot is taken.
     }
   }
 
@@ -322,8 +341,9 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     const outdated = from === undefined ? this.#log.snapshot : undefined;
     if (outdated === undefined)
       return lagging + 1 >= (this.#isStart ? SNAPSHOT_AT_START : SNAPSHOT_EVERY) ? lagging : -1;
-    // The old snapshot could not be used, and is being replaced. The new one must cover at least the same calls: the
-    // call log has moved those into separate saved values, which a replay that starts from a snapshot never reads.
+    // The object could not be restored from its old snapshot, so a new snapshot replaces it. The new one must cover at
+    // least the same method calls. Those calls were archived when the old snapshot was taken, and a replay that starts
+    // from a snapshot reads no archived calls, so it would skip any that the new snapshot left out.
     const lastPacked = calls.findLastIndex(({ id }) => id === outdated.last.id);
     return Math.max(lagging, lastPacked);
   }

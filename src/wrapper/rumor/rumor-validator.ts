@@ -31,9 +31,11 @@ export interface ReceivedRumor extends ReadRumor {
    */
   readonly had: boolean;
   /**
-   * Set only if the rumor was not a duplicate when it arrived. The object works like the version number that the
-   * seen-set had then: `GossipRun` replaces its own reference at every event that might add the rumor to the seen-set.
-   * If both are still the same object when the rumor is delivered, a second lookup in the seen-set is skipped.
+   * A token that lets delivery skip a second duplicate check, or `undefined` if the rumor was a duplicate on arrival.
+   * The token is an empty object, compared by identity. `withGossip` has one current token, stores it here when the
+   * rumor arrives, and makes a new one after events that might have added a waiting rumor to the seen-set. If this
+   * token is still the current one on delivery, and this node has not published the same rumor meanwhile, the rumor is
+   * still new.
    */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
@@ -57,10 +59,11 @@ export class RumorValidator {
   }
 
   /**
-   * Validates a rumor inside a frame, which is overwritten after this call.
-   * @param newSince `undefined` if the rumor is a duplicate. Otherwise an object that stands for the current version of
-   *   the seen-set. It is copied into the result, so that the caller can skip a second lookup on delivery if the
-   *   version is still the same
+   * Parses and validates a received rumor. Its bytes lie in the buffer of a network frame, which is reused after this
+   * call.
+   * @param newSince `undefined` if the rumor is a duplicate. Otherwise an object that works like a version number of
+   *   the seen-set, and is compared by identity. It is passed on in the result. If the version is still the same when
+   *   the rumor is delivered to the agent, the caller need not look the rumor up in the seen-set again
    */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,

@@ -1,4 +1,7 @@
-/** The config fields that the user chose, as versioned registers that are merged across the user's devices. */
+/**
+ * Syncs the fields of an agent's gossip config that the user has set, such as the hop limit, across the user's devices.
+ * Each field is a CRDT register: a value with a version vector.
+ */
 import { save } from '../../base/agent.ts';
 import type { Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';

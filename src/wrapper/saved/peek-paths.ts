@@ -12,7 +12,8 @@ import { PrefixedNames } from './wire-and-key-prefixes.ts';
 /** The path at which a read-only query to the agent (a peek) returns the gossip config in effect. */
 export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
 /**
- * The paths, one for each peer, at which a read-only query to the agent (a peek) returns why `tell` excludes that peer.
+ * The paths, one for each peer, at which a read-only query to the agent (a peek) returns why the `tell` policy forbids
+ * forwarding rumors to that peer, for example because the peer is blocked or is not a pal.
  */
 export const REFUSAL_PEEKS: PrefixedNames<PeerId> = new PrefixedNames('/x/~/gossip/refusal/', isPeerId);
 /**

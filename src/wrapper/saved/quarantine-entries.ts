@@ -19,8 +19,9 @@ export interface SavedRumor {
 }
 
 /**
- * The quarantined rumors, and the keys of saved values that are unreadable: another release may have saved them, or a
- * limit may be lower now.
+ * Reads the quarantined rumors from the agent's saved values. Also returns the keys of those that cannot be parsed,
+ * which can happen if another release of hearsay saved them, or if `limits.maxPayloadBytes` has been lowered since they
+ * were saved.
  */
 export function readQuarantine({ saved, limits }: Bowl): {
   readonly entries: readonly SavedRumor[];

@@ -15,8 +15,9 @@ export interface BackedUpApp {
   /** Each timer's wire, and its due time in ms since 1970. */
   readonly timers: readonly (readonly [string, number])[];
   /**
-   * The seen-set, oldest first: each rumor's id, followed by one byte with its hops and whether it was delivered and
-   * forwarded.
+   * The app's seen-set, oldest entry first. Each entry is a rumor's id, followed by one byte that packs the rumor's hop
+   * count and two flags: whether this node has delivered the rumor to the app, and whether it has forwarded it to
+   * peers.
    */
   readonly seen: Uint8Array;
 }
@@ -73,8 +74,9 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
     const isHandled = (dataIn(value) as { readonly delivered?: unknown } | undefined)?.delivered === true;
     if (isHandled) all.push({ id, hops: 0, delivered: true, relayed: false });
   }
-  // Put the version vector of each setting of the gossip config into the backup. Without it, the restored device would
-  // take the setting for one that the user had chosen on that device.
+  // A user's devices merge their changes to the gossip config by a version vector for each field. A field that is saved
+  // without one counts as written by whichever device reads it. So include a version vector for every field in the
+  // backup, or a device that restores the backup would count as the author of such a field.
   const versions = versionsOf(choicesIn((key) => dataIn(saved.get(key)), our));
   if (saved.has(CONFIG_PATH)) saved.set(VERSIONS_KEY, encodePayload(versions));
   const seen = new Uint8Array(all.length * SEEN_BYTES);

@@ -66,7 +66,10 @@ export interface BackupContent {
   readonly name: string | null;
   /** The seed of the spare key, which admits the restored device. */
   readonly spare: Uint8Array;
-  /** The saved values of the `groups` agent, of `node.me` and of each group, by agent name. */
+  /**
+   * The persistent key-value state to back up, by agent name: that of each group, of `node.me`, and of the built-in
+   * agent `groups`, which holds the list of this node's groups.
+   */
   readonly saved: Readonly<Record<string, EncodedValues>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
@@ -138,10 +141,16 @@ export function contentOf(payload: Uint8Array): BackupContent | undefined {
   return withNewerGroups.safeParse(data).data?.content ?? content.safeParse(data).data;
 }
 
-/** The agents that save lists of groups: `groups`, and `node.me` for the device group, which no app sees. */
+/**
+ * The names of the two agents whose saved values list the node's groups. One lists the app's groups. The other lists
+ * the device group (`node.me`), which is hidden from apps.
+ */
 export const GROUP_LISTS: readonly string[] = [GROUPS, ME];
 
-/** The groups among the saved values of an agent that lists groups (`groups` or `node.me`), by their storage keys. */
+/**
+ * Finds the groups among an agent's saved values, and returns each with its storage key. Two agents save groups: the
+ * one named `groups` saves the user's ordinary groups, and the one behind `node.me` saves the device group.
+ */
 export function groupsIn(list: EncodedValues = {}): readonly (readonly [key: string, group: SavedGroup])[] {
   return Object.entries(list).flatMap(([key, value]) => {
     const group = dataIn(value);
@@ -164,8 +173,8 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
   );
   for (const [, list] of lists)
     for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
-  // If a group has replaced a private one in a merge, also back up the replaced group (`before`): it may have messages
-  // that have yet to be copied.
+  // In a merge, a group replaces one in which the user was alone, and that group's messages are copied into it. The
+  // copying may be unfinished, so also back up the replaced group (`group.before`).
   const topics = lists
     .flatMap(([, list]) => groupsIn(list))
     .flatMap(([, group]) => [group, ...(group.before === undefined ? [] : [group.before])]);
@@ -195,12 +204,14 @@ export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
 }
 
 /**
- * Builds the address book for a backup, including this device's own addresses. A backup has to be useful in a year, but
- * signed address records expire after two days. So friends' addresses go into the book's list of addresses that were
- * dialled successfully. That list needs no signatures, since a dialler checks the peer id anyway.
- * @param members the members of the user's groups. Their addresses are also saved as successfully dialled, because a
- *   restored device that reaches no friend would otherwise refuse to dial members in private IP ranges. That is done
- *   only for IP addresses that this node would dial itself, since a host name may resolve to any private network
+ * Builds the address book (the node's saved addresses of peers) for a backup, including this device's own addresses. A
+ * backup has to be useful in a year, but signed address records expire after two days. So friends' addresses are saved
+ * as if they had been dialled successfully. The address book keeps such addresses without a signature, since a dialler
+ * checks the peer id anyway.
+ * @param members the members of the user's groups. Their addresses are saved in the same way. Otherwise a restored
+ *   device that reaches no friend would refuse to dial members in private IP ranges. Only addresses that this node
+ *   would dial itself are included. An address with a host name must also have been dialled successfully before, since
+ *   a host name may resolve to any private network
  * @param reader the device that will use the address book
  */
 export async function readAddressBook(
@@ -221,8 +232,9 @@ export async function readAddressBook(
   const ofFriends = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
-  // Look up each member's addresses. The empty list restricts the result to the address book. Addresses from other
-  // sources are unsigned, and have not passed the book's filter against private IP ranges.
+  // Look up each member's addresses in the node's address book only. The second argument of `addressesOf` is a list of
+  // additional addresses to try, and `[]` overrides its default. The default addresses are unsigned, and have not
+  // passed the address book's filter against private IP ranges.
   const ofMembers = members.map(
     (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
   );

@@ -53,8 +53,10 @@ export interface Backup {
 
 export interface MadeBackup extends Required<Backup> {
   /**
-   * The ids of the grants of the backup's spare key, by group id. No member has seen these grants, so a removal of this
-   * device has to list them as statements that still count (`keeps`), or the backup stops working, too.
+   * For each group, by its id: the id of the `add` statement by which this device grants access to the backup's spare
+   * key. These statements exist only in the backup file until it is restored, so no member has seen them. If this
+   * device is removed from a group, the removal must list that id in `keeps`. Otherwise the statement no longer counts,
+   * and the backup cannot admit a new device to that group.
    */
   readonly unseen: BackupGrants;
 }
@@ -64,7 +66,7 @@ export type BackupGrants = Readonly<Record<string, string>>;
 /** The database's metadata key for the hash of the backup from which this device was restored. */
 const RESTORED_FROM_KEY = 'backup';
 const MEMBERSHIP_LOG_KEY = 'roll';
-/** The name in a spare key's grants, which no app shows. */
+/** The placeholder member name in the `add` statements that admit a backup's spare key to groups. No app shows it. */
 const SPARE_KEY_NAME = 'backup';
 /** The storage keys of a group's saved values that belong to one device, and so are not restored. */
 const DEVICE_LOCAL_KEYS = [NEXT_NUMBER, LAST_EPHEMERAL, MAILBOX_SECRET];
@@ -170,9 +172,10 @@ export async function restoreBackup(device: NodeOnDisk, backup: Backup, given: s
 }
 
 /**
- * Admits a device to all groups in these saved values, by grants that `by` signs. It drops the values that are valid
- * only on the device that saved them, such as its next sequence number.
- * @returns the new values and, by group id, the id of each new grant
+ * Admits `device` to every group whose saved state is in `saved`, by adding a grant signed by the identity `by` to each
+ * group's membership log. The result omits state that must not be copied to another device, such as the next sequence
+ * number for messages.
+ * @returns the updated state of the groups and, by group id, the id of each new grant
  */
 function withDevice(
   saved: BackupContent['saved'],
@@ -194,8 +197,8 @@ function withDevice(
       const next: SavedGroup = {
         ...group,
         person: members.get(by.id)?.person ?? group.person ?? by.id,
-        // If the restored device has the identity of an existing member, it may have sent messages that the backup
-        // lacks. The flag keeps it from reusing their sequence numbers.
+        // If the device that the backup is restored to is already a member of this group, it may have sent messages
+        // after the backup was made. `isRestored` keeps it from reusing the sequence numbers of those messages.
         isRestored: members.has(device.id),
       };
       list[key] = encodePayload(next);

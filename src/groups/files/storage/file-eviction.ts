@@ -22,9 +22,10 @@ export const US: string = 'f'.repeat(64);
 export const SOMEBODY: string = '0'.repeat(64);
 
 /**
- * Chooses files to evict until those of others fit `maxBytes`. The sender with the most bytes loses the oldest file
- * first, so no member can push out the files of others. Files that this device attached are never evicted.
- * @param newest a file that stays, however large it is, since it was just requested
+ * Chooses files to evict so that the files received from other devices take at most `maxBytes`. Each step evicts the
+ * oldest file of the sender whose files take the most bytes, so that no member can crowd out another member's files.
+ * Files that this device attached to its own messages are neither counted nor evicted.
+ * @param newest the file that was just requested, which is never evicted, even if the total then stays above `maxBytes`
  * @returns the files to evict
  */
 export function filesToEvict(

@@ -33,7 +33,10 @@ export interface FileStore {
   read(file: string, chunk: number, at: number, bytes: number): Promise<Uint8Array | undefined>;
   /** Marks a file as whole, once all chunks are written. Resolves when it is durable. */
   finish(file: string): Promise<void>;
-  /** Checks whether another program has changed or moved a whole file. Then it is no longer whole. */
+  /**
+   * Checks whether another program has changed, moved or deleted a file that was stored completely. If so, the store no
+   * longer lists the file as complete, so that it can be downloaded again.
+   */
   check?(file: string): Promise<void>;
   /** A whole file as a `Blob`, which the platform reads on demand. */
   blob(file: string, type: string): Promise<Blob>;

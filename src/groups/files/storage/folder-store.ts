@@ -89,7 +89,10 @@ export function paysForData(): boolean {
   return false;
 }
 
-/** Only pages stream video through a service worker, so Node has no such URL. */
+/**
+ * Always resolves to `undefined` in Node. The browser's version of this function returns a URL from which a service
+ * worker streams the file to a `<video>` or `<audio>` element, and Node has no service workers.
+ */
 export function videoAddress(
   _file: string,
   _type: string,
@@ -126,8 +129,9 @@ export async function openFileStore(dir: string, group: string, isGuest: boolean
     const { buffer } = await about.read(new Uint8Array(SENDER_BYTES), 0, SENDER_BYTES, 0);
     const { mtimeMs, size } = await about.stat();
     await about.close();
-    // Also check the size of the metadata file: after a power cut it may be marked whole, and yet lack the hashes of
-    // the chunks.
+    // Each file has a metadata file with the sender's id and the hashes of the chunks, which gets the extension
+    // `.whole` when the content is complete. Check its size as well as its extension: after a power cut it may have
+    // that extension and yet lack the hashes.
     const isWhole = state === 'whole' && size === SENDER_BYTES + lengthOf(file, HASHES);
     files.set(file, { by: readHex(buffer, 0), atMs: mtimeMs, isWhole });
   }
@@ -298,8 +302,9 @@ class Folder implements FileStore {
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
     if (before === undefined || before.isWhole) return Promise.resolve();
-    // From now on the app can get a `Blob` of the file, which any later change of the modification time would
-    // invalidate. So the file gets its final time, and becomes read-only, first.
+    // The file is complete, so from now on the app can get a `Blob` that reads the file from disk. Such a `Blob`
+    // becomes unreadable if the file's modification time changes. So first give that time its final value, and make the
+    // file read-only.
     this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));

@@ -177,7 +177,10 @@ class PageFiles implements FileStore {
     }
   }
 
-  /** Checks that a whole file still exists: the user may have deleted the site's data while the page ran. */
+  /**
+   * If the file is listed in memory as completely stored, checks that IndexedDB still has it, and drops it from that
+   * list if not. The user may have cleared the site's data while the page was running.
+   */
   check(file: string): Promise<void> {
     if (this.#fresh.has(file)) return Promise.resolve();
     return this.#locks.run(file, async () => {

@@ -10,7 +10,10 @@ export interface VideoRequest {
 }
 
 export interface VideoResponse {
-  /** The bytes from the requested offset to the end of their chunk. */
+  /**
+   * A part of the streamed file, which is stored in chunks: the bytes from the offset that the service worker requested
+   * to the end of the chunk that contains that offset.
+   */
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly type: string;
 }

@@ -20,7 +20,10 @@ type Read = (offset: number) => Promise<Uint8Array>;
 const videos = new Map<string, { readonly type: string; readonly read: Read }>();
 let isListening = false;
 
-/** @returns a URL for a `<video>` or an `<audio>`, or `undefined` if the page has not registered hearsay's worker */
+/**
+ * Returns a URL from which a `<video>` or an `<audio>` element can play a file while it is still downloading.
+ * @returns `undefined` if the page has not registered hearsay's service worker, which serves these URLs
+ */
 export async function videoAddress(file: string, type: string, read: Read): Promise<string | undefined> {
   if (!(await hasWorker())) return undefined;
   videos.delete(file);

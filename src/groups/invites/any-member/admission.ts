@@ -26,8 +26,8 @@ import type { KeyGrant } from './link-statements.ts';
  */
 const CATCH_UP_MS = 1_000;
 /**
- * The least time between two syncs with a group's other members ahead of an admission, in ms. Newcomers are served one
- * at a time, so each such wait holds up all of them.
+ * Before a member admits a newcomer, it waits to sync with the group's other members, but at most once in this many ms.
+ * The limit exists because newcomers are admitted one at a time, so a wait for one of them delays all the others.
  */
 const CATCH_UP_EVERY_MS = 10_000;
 const SIGNATURE_BYTES = 64;
@@ -44,18 +44,20 @@ export class Admission {
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
   /**
-   * Creates the member's side of any-member links.
-   * @param changed lets this node record the use of its own invite links. It is awaited before an admitted device gets
-   *   the group's credentials, and never rejects
+   * Creates the handler with which this node, as a member of a group, admits newcomers who present an any-member invite
+   * link.
+   * @param changed is called and awaited just before an admitted newcomer is sent the group's credentials, so that this
+   *   node can record who has used the invite links that it created. It never rejects
    */
   constructor(port: AnyMemberLinkPort, changed: (handle: AnyHandle) => Promise<void>) {
     [this.#port, this.#changed] = [port, changed];
   }
 
   /**
-   * Handles a newcomer's poke, which carries either a link key's grant, or the signatures that admit the newcomer.
-   * Valid statements are merged into the membership log, and invalid ones are ignored. The newcomer then subscribes for
-   * an answer, which gives the reason for any refusal.
+   * Handles a poke from a newcomer who is redeeming an any-member invite link. The poke carries either the statement
+   * that authorises the link's signing key, or that key's signatures on the statements that admit the newcomer. Valid
+   * statements are merged into the membership log, and invalid ones are ignored. To learn the result, or the reason for
+   * a refusal, the newcomer then opens a subscription to this node.
    */
   async receive(from: PeerId, data: unknown): Promise<void> {
     const request = (data ?? {}) as { readonly [Field in keyof LinkRequest]?: unknown };
@@ -68,16 +70,20 @@ export class Admission {
   }
 
   /**
-   * Answers a newcomer's subscription.
-   * @param path `/link/<group id>/<hash of the token>/<number of uses>/<newest protocol version of the newcomer>`
+   * Answers a newcomer that subscribes to ask for admission through an any-member invite link. If it is already
+   * admitted, it gets the group's credentials. Otherwise it gets the grants of the link keys that it may still use, or
+   * a refusal.
+   * @param path `/link/<group id>/<hash of the invite token>/<how many uses the invite link allows>/<newest group
+   *   protocol version that the newcomer supports>`
    */
   async answer(from: PeerId, path: string): Promise<Effect> {
     const [, , id = '', link = '', maxUses, version] = path.split('/');
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
-    // Wait for the disk with an empty command: the membership log may have unsaved statements, and a newcomer must not
-    // get the credentials for a grant that a crash could lose.
+    // Wait until the group's pending changes are on disk: `handle.command` resolves only then, even if its callback
+    // does nothing. The statement that admits the newcomer may still be unsaved, and the newcomer must not get the
+    // group's credentials while a crash could lose that statement.
     await handle.command(() => undefined);
     const { members } = handle.shell!;
     const keys = keysOf(members, link);
@@ -97,7 +103,7 @@ export class Admission {
     return fact([], 'link', { name, id, context: contextFor(saved, offer[0]!), grants } satisfies Offer);
   }
 
-  /** Opens the group with this id. Only members and holders of a link know the id. */
+  /** Opens the group with this id. Only its members and those who have an invite link to it know the id. */
   async #open(id: unknown): Promise<Found | undefined> {
     const { directory, running } = this.#port;
     const name = directory.nameOf((group) => idOfGroup(group) === id);
@@ -119,8 +125,10 @@ export class Admission {
   }
 
   /**
-   * Admits a newcomer. The member rebuilds the link key's `add` and goodbye from the newcomer's signatures, so these
-   * statements can only admit the device that sent the poke.
+   * Admits a newcomer through an invite link. That takes two statements, both signed with a link key: an `add` of the
+   * newcomer's device, and the link key's removal of itself, which uses the key up. The newcomer sends only the two
+   * signatures. This node builds the statements itself, with the id of the requesting device, so the signatures cannot
+   * admit any other device.
    */
   #admit(
     core: GroupCore,

@@ -12,22 +12,25 @@ export interface AnyMemberLinkPort {
 }
 
 /**
- * A newcomer's request to a member, sent as a poke before the newcomer subscribes for the answer. The first request has
- * the `grant` from the invite link, and asks which link keys are free. The second has `key`, `name` and `signatures`,
- * and asks for admission by one of them.
+ * A request to a member from a newcomer who has an any-member invite link. The newcomer sends it as a poke, and then
+ * subscribes for the answer. The invite has one link key for each device that it can admit. The first request sets
+ * `grant`, and asks which of those keys are still unused. The second sets `key`, `name` and `signatures`, and asks the
+ * member to admit the newcomer with one of the unused keys.
  */
 export interface LinkRequest {
   readonly group: string;
   /** Identifies the invite link, by the hash of its secret token. */
   readonly link: string;
   /**
-   * An invite link has one link key for each use, and contains the signed grant of the first of them. This is that
-   * grant, for a member who has not received it yet.
+   * A signed membership statement, copied from the invite link. The inviter creates one signing key for each newcomer
+   * that the invite may admit, and this statement authorises the first of those keys. The newcomer sends it in case the
+   * member that it contacts has not received the statement yet.
    */
   readonly grant?: Uint8Array;
   /**
-   * The link key that the newcomer has chosen. `name` is the newcomer's name. `signatures` are the link key's
-   * signatures of two statements: the one that admits the newcomer, and the key's own goodbye.
+   * The link key with which the newcomer chooses to join, out of the unused keys of the invite link. It is sent with
+   * `name`, the newcomer's name, and `signatures`, the key's signatures of two statements: one admits the newcomer, and
+   * the other removes the key itself from the group.
    */
   readonly key?: PeerId;
   readonly name?: string;

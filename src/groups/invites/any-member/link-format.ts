@@ -83,8 +83,9 @@ export function contactsAmong(candidates: readonly PeerContact[]): readonly Peer
 }
 
 /**
- * Encodes what an any-member invite says about the group, as two fields of the invite. The first member's addresses go
- * into `addresses`, which every invite has, and the rest into `group`.
+ * Encodes the data that an any-member invite has about its group, such as the group's id and the members that the
+ * newcomer can dial. The addresses of the first of those members go into the invite's field `addresses`, which every
+ * kind of invite has. Everything else goes into its field `group`.
  */
 export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite, 'addresses' | 'group'> {
   const list = members.map((one, i) => [bytesOf(one.id), ...(i === 0 ? [] : one.addresses)]);
@@ -114,7 +115,10 @@ export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | '
   return { id: readHex(id, 0, id.length), rules, places: maxUses, grant, isGuest: isGuest === true, members: contacts };
 }
 
-/** Whether a link works while its inviter is offline: any member can honour it, and it names another device. */
+/**
+ * Whether an invite link works while the inviter is offline. It does if it is an any-member link, and lists at least
+ * one device other than the inviter's that the newcomer can ask for admission.
+ */
 export function namesOthers(link: string): boolean {
   const invite = parseInvite(link, 0);
   return invite.group !== undefined && readGroupPart(invite).members.some(({ id }) => id !== invite.inviter);

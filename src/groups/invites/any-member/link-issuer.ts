@@ -27,13 +27,15 @@ import type { LinkTerms } from './link-statements.ts';
 
 interface Maintenance {
   /**
-   * When this node last failed to record who has used its invite links to the group, or to end their unusable link
-   * keys, in ms. A retry waits for some time after that.
+   * The time, in ms, of the last failure of this node's background work on its any-member links to the group. That work
+   * records who has joined through the links, and removes from the group the link keys that may no longer admit
+   * anybody, such as expired ones. It is not retried for a minute after a failure.
    */
   failedMs: number;
   /**
-   * The group's array of grants at the time when the node's table of invites was last updated from it. Every change of
-   * the grants makes a new array, so the table needs no update while the group still has this one.
+   * The group's array of grants as it was when this node last used it to update its saved invites with the devices that
+   * have joined through them. Every change of the grants creates a new array, so the invites need no update while the
+   * group's current array is still this same object.
    */
   mirrored: unknown;
 }
@@ -55,8 +57,9 @@ export class LinkIssuer {
   }
 
   /**
-   * Grants the link keys of a new any-member link, and saves the invite.
-   * @returns the link
+   * Creates an invite link that any member of the group can honour. It derives one link key from the link's token for
+   * each newcomer that the link may admit, signs a grant for each of those keys, and saves the invite.
+   * @returns the URL of the invite link
    */
   async make(handle: AnyHandle, { people: maxUses = 1, device = false, befriend }: LinkOptions): Promise<string> {
     const [{ node, directory }, { name }] = [this.#port, handle];
@@ -74,8 +77,9 @@ export class LinkIssuer {
       const part = { id, rules: handle.protocol.version, places: maxUses, grant, isGuest: !befriend, members };
       return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
     };
-    // If no member has an address, writing the invite link throws `HEARSAY_NO_ADDRESS`. Provoke that error with a dummy
-    // grant, before any link key is really granted.
+    // If no member has a known address, encoding the invite link throws `HEARSAY_NO_ADDRESS`. Trigger that error now,
+    // by encoding a link with an empty placeholder for the link key's grant, so that the call fails before it adds any
+    // real grant to the membership log.
     if (members.length === 0) await write(new Uint8Array(0));
     const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
     const invite: SavedInvite = { link, expiresMs, people: maxUses, by: [], group: name, isGuest: !befriend };
@@ -84,7 +88,10 @@ export class LinkIssuer {
     return write(grant);
   }
 
-  /** The devices that the link names: this one first, then the members who are online, then the others. */
+  /**
+   * Chooses the devices to list in an invite link, which the newcomer can ask for admission: this device first, then
+   * the members who are online, then the other members.
+   */
   async #contacts(handle: AnyHandle): Promise<readonly PeerContact[]> {
     const { our, invites } = this.#port.node;
     const own = await invites.port.addresses();
@@ -97,9 +104,9 @@ export class LinkIssuer {
   }
 
   /**
-   * Grants all link keys or none. If expired link keys leave no room for more grants in the membership log, it ends
-   * those first.
-   * @returns the grant of the first key
+   * Publishes a grant for each of an invite's link keys, atomically. If the group has reached its limit on grants, and
+   * some link keys of this device's earlier invites have expired, it removes those keys from the group and tries again.
+   * @returns the signed bytes of the `add` statement that grants the first of `keys`
    */
   async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: LinkTerms): Promise<Uint8Array> {
     const { our, clock } = this.#port.node;
@@ -127,9 +134,12 @@ export class LinkIssuer {
   }
 
   /**
-   * Revokes any-member invite links, by ending the grants of their link keys. `token` limits that to one link, and
-   * `group` to one group. Without a token, the links that the user's other devices have made are included. If `by` is
-   * set, as after a member's removal, it revokes only links by which a removed member has joined.
+   * Revokes any-member invite links, by ending the grants of their link keys. The argument is a filter, whose fields
+   * are all optional:
+   * - `token` selects the one link with that token. Without it, links made by the user's other devices are included.
+   * - `group` selects the links to the group with that local name.
+   * - `by` is set after a member's removal, to the removed devices. Only its presence matters here: it selects the
+   *   links through which any removed member had joined, including other people's links that this device may revoke.
    */
   async takeBack({ token, group, by }: InviteFilter): Promise<void> {
     const { node, directory, running } = this.#port;
@@ -142,16 +152,18 @@ export class LinkIssuer {
       const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
-      // After a member's removal, end the invite links that the member used. The removal stands even if this fails:
-      // members refuse such a link anyway, and the routine maintenance of links tries again.
+      // A member was removed, so revoke the invite links by which that member joined. A failure here is ignored, and
+      // does not undo the removal: members refuse a link that a removed member has used anyway, and revoking it is
+      // retried later.
       else await this.#end(handle, () => withRemovedUser(handle.shell!.members, under())).catch(() => undefined);
       await this.#mirror(handle);
     }
   }
 
   /**
-   * Ends link keys, but first catches up with online members. Ending a key also undoes any admission by that key that
-   * this device has not heard of.
+   * Revokes invite links by ending the grants of their link keys. It first syncs with the members who are online,
+   * because revoking a key would also undo the admission of any device that joined with that key without this device's
+   * knowledge.
    */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
@@ -163,7 +175,11 @@ export class LinkIssuer {
     if (keys().length > 0) await this.#publish(handle, (core) => end(core, keys(), handle));
   }
 
-  /** Runs a command that signs statements, and waits for their delivery: the app may end or freeze right after it. */
+  /**
+   * Runs a command that signs membership statements. If other members are online, it then waits, up to a timeout, until
+   * this device's neighbours have received those statements, since the app may exit or be suspended as soon as the call
+   * returns.
+   */
   async #publish(handle: AnyHandle, run: (core: GroupCore) => void): Promise<void> {
     const { our } = this.#port.node;
     const online = await firstValueFrom(handle.online$, { defaultValue: new Set<PeerId>() });
@@ -172,9 +188,10 @@ export class LinkIssuer {
       core.keepers.run((keeperSync) => keeperSync.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
-    // Wait until the neighbours have the new statements. The flag `isDelivered` says that all data which neighbours
-    // have requested by anti-entropy have arrived. They have not requested these statements yet, so the flag is still
-    // true: wait for it to turn false, and then true again.
+    // Wait until the neighbours have the statements that were just signed. The flag `isDelivered` in the group's `sync`
+    // updates is true when all data that this device has sent or queued in anti-entropy have arrived. It is still true
+    // now, because no neighbour has requested the new statements yet. So wait for it to turn false, and then true
+    // again.
     const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),
@@ -184,8 +201,9 @@ export class LinkIssuer {
   }
 
   /**
-   * Records who has used this node's any-member links to the group, and ends the link keys that nobody may use any
-   * more. It does so now, and whenever the members of the group or this node's neighbours there change.
+   * Records who has joined the group by this node's any-member invite links, and revokes the user's link keys that must
+   * no longer admit anybody: those that have expired, and those of an invite link that admitted someone who was later
+   * removed. It does so now, and whenever the group's members or this node's neighbours in the group change.
    */
   follow(handle: AnyHandle): void {
     if (this.#followed.has(handle)) return;
@@ -218,8 +236,9 @@ export class LinkIssuer {
   }
 
   /**
-   * Adds each device that has joined by one of this node's any-member invite links as a pal, once, and brings the
-   * node's table of invites up to date.
+   * Finds the devices that have newly joined this group by one of this node's any-member invite links. Adds each as a
+   * pal, unless it has left again or the invite was made without friendship (`isGuest`). Then saves with each invite
+   * the devices that have used it, so that none is added twice, and the total number of people that it can admit.
    */
   async #mirror(handle: AnyHandle): Promise<void> {
     const { invites, pals } = this.#port.node;

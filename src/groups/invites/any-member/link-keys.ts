@@ -30,8 +30,10 @@ const DAY_MS: number = 24 * 60 * 60 * 1000;
  */
 const SKEW_MS: number = DAY_MS;
 /**
- * How long an inviter waits to learn who has used an expired invite link, in ms, before it ends the link's keys (our
- * choice). It ends them sooner if it needs their room in the membership log for new grants.
+ * How long after an invite link has expired the inviter revokes the signing keys in that link, in ms (our choice).
+ * Revoking a key also undoes any admission that was signed with it and has not reached the inviter yet, so the delay
+ * lets such admissions arrive. The inviter revokes the keys sooner if the limit on its grants in the membership log
+ * leaves no room for a new one.
  */
 export const GRACE_MS: number = 14 * DAY_MS;
 
@@ -59,7 +61,11 @@ export function isOpen({ grant }: LinkKey): boolean {
   return grant?.isOpen === true;
 }
 
-/** The unused link keys of one invite link that can admit somebody, regardless of their expiry. */
+/**
+ * The link keys of one invite link that can still admit a device: those that are unused, whose grants have not ended,
+ * and whose inviter may still invite. There are none if somebody who joined by this link was removed. The caller must
+ * check whether the link has expired.
+ */
 export function freeKeys(members: MembershipLog, link: string): readonly LinkKey[] {
   if (hasRemovedUser(members, link)) return [];
   const isBacked = ({ inviter }: LinkKey): boolean => members.mayRead(inviter) && mayInvite(members, inviter);
@@ -95,8 +101,10 @@ function isRemovedByInviter(members: MembershipLog, { inviter, count }: LinkKey,
 }
 
 /**
- * The link keys by which this member would admit a newcomer now, or the reason why there are none.
- * @param maxUses how many keys the link has. This member may not have received all their grants
+ * Decides whether this member can admit the newcomer through an invite link now. The link contains single-use signing
+ * keys, each of which admits one device. Returns those that are still usable, or the reason to refuse the newcomer.
+ * @param maxUses how many keys the link was made with. This member may know fewer, if the membership statements that
+ *   authorise some of them have not arrived yet
  */
 export function offerOf(
   members: MembershipLog,
@@ -119,16 +127,19 @@ export function offerOf(
 }
 
 /**
- * The link keys that this device's person granted, and that have not ended.
- * @param orBelow also includes other people's link keys that this device has the authority to end
+ * Lists the link keys of the invite links that the local user has issued, on any device, except keys whose grant a
+ * removal has ended.
+ * @param orBelow if true, lists the keys that this device has the authority to revoke, including those of other
+ *   people's invite links
  */
 export function keysUnder(members: MembershipLog, our: PeerId, orBelow: boolean): readonly LinkKey[] {
   const people = members.grants.flatMap(({ device, isOpen: isIn, person }) => (device === our && isIn ? person : []));
   const isAbove = (grant: Grant | undefined): boolean =>
     grant !== undefined && (people.includes(grant.person) || isAbove(grant.under));
-  // Whether this device may end a link key. In group protocol v3, the membership log decides that (`mayRemove`). In
-  // earlier versions that check does not cover link keys, so the rule is applied here: this device's user must have
-  // admitted the key's inviter, directly or through others.
+  // Whether this device may revoke a link key, so that the key can no longer admit a device. In group protocol v3, the
+  // membership log's `mayRemove` decides that. In v1 and v2, `mayRemove` does not cover link keys, so the rule is
+  // applied here: this device's user must have admitted the member who made the invite link, directly or through a
+  // chain of invites.
   const mayEnd = ({ key, grant }: LinkKey): boolean =>
     members.roles === undefined ? isAbove(grant) : members.mayRemove(key);
   return keysIn(members).filter(
@@ -141,9 +152,11 @@ export function withRemovedUser(members: MembershipLog, keys: readonly LinkKey[]
 }
 
 /**
- * The expired link keys among `keys`, which take up room in the membership log until they are ended.
- * @param isPatient returns a key only after a grace period ({@link GRACE_MS}), since ending it also undoes any
- *   admission by it that this device has not heard of
+ * Returns the link keys among `keys` whose invite links have expired. Their grants take up room in the membership log
+ * until this device removes them.
+ * @param isPatient if true, a key is returned only once it has been expired for a grace period ({@link GRACE_MS}).
+ *   Removing a key also invalidates any use of it that this device has not heard of yet, so a device that the key
+ *   admitted would lose its membership
  */
 export function expired(keys: readonly LinkKey[], nowMs: number, isPatient: boolean): readonly LinkKey[] {
   return keys.filter(({ expiresMs }) => expiresMs + (isPatient ? GRACE_MS : SKEW_MS) <= nowMs);

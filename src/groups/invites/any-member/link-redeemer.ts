@@ -107,8 +107,10 @@ export class LinkRedeemer implements JoinRoute {
     const keys = keysFrom(this.#invite.token, this.#part.places);
     const tried = new Set<string>();
     let answer = await this.#ask(member, { grant: this.#part.grant });
-    // Try link keys until one admits this device, since another newcomer may take the chosen key first. If the member
-    // offers a key that was already tried, the admission failed for another reason, so give up.
+    // Choose one of the link keys that the member says it can accept, and ask for admission with it. Repeat on failure,
+    // since each key admits one device, and another newcomer may have used the chosen key first. If the member still
+    // lists a key that this device has tried, that key was not used up and the admission failed for another reason, so
+    // give up.
     while (answer.welcome === undefined) {
       const { context, grants } = answer;
       const offered = isBytes(context) && Array.isArray(grants) ? this.#verified(context, grants) : [];
@@ -128,10 +130,11 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Of the grants of link keys that a member offers, keeps those that the inviter really signed. This check is needed
-   * because this device signs the link key's goodbye when it joins, and the goodbye names the key's grant. By offering
-   * a forged grant for a key that this device has already used, a member could make it sign a second, conflicting
-   * goodbye with that key, which would undo its admission.
+   * Filters the grants that a member has offered for the invite link's signing keys, and returns those that the inviter
+   * really signed. Each key is for a single use: to join, this device signs with it both its own admission and a
+   * statement that ends the key's grant. If a member offered a forged grant for a key that this device has already
+   * used, the device would sign a second such statement. The key would then appear to have been used twice, which
+   * invalidates the device's admission.
    */
   #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
     return grants
@@ -141,12 +144,18 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Chooses the link key with which this device asks for admission. An invite link has a list of link keys, one for
-   * each use. If two newcomers use the same key at two members, neither admission counts. So the keys are divided among
-   * the members that the invite link names, and a newcomer prefers the keys of the member that it asks. The first key
-   * in the list is assigned to a member other than the inviter: the invite link itself carries that key's grant, so it
-   * may be the only key that such a member knows. A key that this device chose in an earlier attempt has top priority,
-   * since that attempt may have worked.
+   * Chooses the link key with which this device asks the member `at` for admission. An invite link has a list of link
+   * keys, and each admits one device. If two newcomers use the same key with two different members, both admissions
+   * become invalid. To avoid that, the keys are assigned round-robin to the members listed in the invite link. The
+   * order of preference is:
+   *
+   * 1. The key that this device used in an earlier attempt, since that attempt may have succeeded.
+   * 2. A key that is assigned to `at`.
+   * 3. Any other key that `at` has offered.
+   *
+   * The first key in the list is assigned to a member other than the inviter, because it may be the only key that such
+   * a member knows. The statement that authorises the first key is part of the invite link, so the newcomer can supply
+   * it.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places: maxUses } = this.#part;
@@ -155,8 +164,9 @@ export class LinkRedeemer implements JoinRoute {
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
       const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
-      // `lane` says how much this device prefers the link key. Ties are broken by a hash of this device's id and the
-      // key, so that newcomers who ask the same member pick different keys, and rarely have to choose again.
+      // The link keys are sorted first by the priority computed above (0 is best), and then by this hash of the
+      // device's id and the key. The hash gives each newcomer a different order, so two newcomers who ask the same
+      // member for admission rarely pick the same key, which can admit only one of them.
       const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
       return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
     });
@@ -231,8 +241,9 @@ function isLocal({ code }: HearsayError): boolean {
 function nobodyError(errors: readonly HearsayError[]): HearsayError {
   const refusal = errors.find(({ field, value }) => field === 'link' && value !== 'unreachable');
   const isSilent = ({ code }: HearsayError): boolean => code === 'HEARSAY_UNREACHABLE';
-  // No member refused the invite, and none was merely unreachable. A cause such as a wrong network id, password or
-  // clock fails at all members alike, so the first error explains it best.
+  // Every attempt failed, but not because the member refused the invite or was unreachable. Other causes, such as a
+  // wrong network id, password or clock, make the attempts at all members fail in the same way, so report the first
+  // error.
   if (refusal === undefined && errors.length > 0 && !errors.some(isSilent)) return errors[0]!;
   const why =
     refusal === undefined

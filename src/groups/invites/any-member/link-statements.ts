@@ -1,7 +1,8 @@
 /**
  * The membership statements behind an any-member link, in the encodings of group protocol v2 and v3
- * (docs/protocol/joining.md, "Statements"). Each use of a link is a link key with a grant of its own. A link key admits
- * one device, and ends itself with a goodbye. Sans-I/O.
+ * (docs/protocol/joining.md, "Statements"). The invite link has one link key for each time that it may be used, and
+ * each key has its own grant. To admit a device, a link key signs an `add` for that device, and then a removal of its
+ * own grant, so that the key cannot be used again. Sans-I/O.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -11,7 +12,10 @@ import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import { authorOf, bodyOf, shortHash, signed } from '../../keys/group-crypto.ts';
 
-/** The fields that all grants of one link share. */
+/**
+ * An any-member invite link has one link key for each device that it may admit, and each key has its own grant. These
+ * fields are the same in all of those grants.
+ */
 export interface LinkTerms {
   /** Identifies the invite link: the hash of its secret token, in 32 bytes. */
   readonly link: Uint8Array;
@@ -28,8 +32,9 @@ export interface KeyGrant {
   readonly expiresMs: number;
   readonly count: number;
   /**
-   * The reign in which the grant was signed. Set only in group protocol v3, where every grant names its reign, and ids
-   * are 32 bytes instead of hex text.
+   * The id of the reign (one owner's time in charge of the group) in which the grant was signed. Every grant of group
+   * protocol v3 has one, and earlier grants do not. So it also tells how the statement encodes ids: as 32 raw bytes in
+   * v3, and as hex text before.
    */
   readonly reign: Uint8Array | undefined;
   readonly signed: Uint8Array;
@@ -58,14 +63,19 @@ export function keyGrantIn(bytes: unknown): KeyGrant | undefined {
   return { id, inviter: authorOf(bytes), key, link: readHex(link, 0), expiresMs, count, reign, signed: bytes };
 }
 
-/** The statement by which this device grants a link key. */
+/**
+ * Yields the `add` statement by which this device gives a grant to the signing key of an invite link (a link key), so
+ * that the key can admit a newcomer to the group.
+ */
 export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms, nowMs: number): Iterable<object> {
   for (const add of members.admit(key, false, KEY_NAME, nowMs)) yield { ...add, isKey: true, ...terms };
 }
 
 /**
- * The two statements by which a link key admits a device: an `add`, and the key's goodbye. The same arguments give the
- * same bytes, so a second attempt is no second use, and a member can rebuild both from their signatures.
+ * Builds the two statements by which a link key admits a device: an `add` for the device, and a removal of the link key
+ * itself, so that the key admits nobody else. The same arguments give the same bytes, so a retry repeats the same
+ * statements and does not count as a second use of the key. For the same reason, a member that knows the arguments
+ * needs only the two signatures to rebuild both statements.
  * @param context the group's signing context
  * @param sign signs with the link key
  */
@@ -103,9 +113,9 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
   for (let from = 0; from < keys.length; from += step) {
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
-    // Every statement names the grant under which its author signs (`place`), and has a Lamport timestamp (`count`).
-    // Both are the same for any statement signed now, so draft a dummy admission, which is never signed, and copy them
-    // from it.
+    // The removal needs two fields that every statement has: the id of its signer's grant (`place`) and a Lamport
+    // timestamp (`count`). Their values do not depend on the type of the statement. So ask the membership log to draft
+    // an `add` statement, copy the two fields from that draft, and discard it unsigned.
     const [{ place: grantId, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [
       Record<string, unknown>,
     ];
@@ -114,8 +124,10 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
 }
 
 /**
- * The body of a statement that removes link keys. The caller adds the signer's grant and the Lamport timestamp.
- * @param keeps the ids of the statements by those keys that still count, so that the devices they admitted stay
+ * Builds the body of a statement that removes link keys, so that their invite links admit nobody else. The caller adds
+ * the id of the signing device's grant, and the Lamport timestamp.
+ * @param keeps the ids of the `add` statements signed with those keys that are to stay valid, so that the devices which
+ *   have already joined by the links remain members
  */
 function ending(keys: readonly KeyGrant[], keeps: readonly string[], isV3: boolean): object {
   const { id, key } = keys[0]!;

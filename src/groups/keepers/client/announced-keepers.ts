@@ -25,7 +25,10 @@ interface Notes {
 
 export class AnnouncedKeepers {
   readonly #map: () => Notes | undefined;
-  /** The addresses that friends have reported, and that are not in the group's shared map yet. */
+  /**
+   * For each friend that may act as a keeper, the network addresses that it has reported for itself, and that this
+   * device has not yet published in the group's shared map.
+   */
   readonly #pending = new Map<PeerId, readonly string[]>();
 
   /** @param map returns `undefined` in a group without a shared map */
@@ -42,7 +45,10 @@ export class AnnouncedKeepers {
     return new Map(told);
   }
 
-  /** Whether friends have reported addresses that this device has not yet written to the group's shared map. */
+  /**
+   * Whether any friend has sent this device its own addresses, and they have not yet been written to the group's shared
+   * map. They are written once that friend is a keeper for the group, so that other members can dial it.
+   */
   get hasPending(): boolean {
     return this.#pending.size > 0;
   }

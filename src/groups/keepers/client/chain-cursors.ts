@@ -4,8 +4,9 @@ import { START } from './remote-store-state.ts';
 import type { ChainCursor, RemoteChain, RemoteStore } from './remote-store-state.ts';
 
 /**
- * The most read positions that this device saves for one group, one for each chain that it reads (our choice). That is
- * enough for 500 documents that are each stored in 8 places.
+ * The most read positions that this device saves for one group (our choice). It needs one for each chain that it reads,
+ * and a keeper has one chain for each replica, such as a Yjs document. So the limit is enough for 500 documents that
+ * are each stored at 8 keepers.
  */
 const MAX_CURSORS = 4_096;
 

@@ -15,11 +15,20 @@ export interface ChainItem {
 }
 
 export interface ResolvedChain {
-  /** The items that add up to the replica's newest state, in order. */
+  /**
+   * The items of a keeper's chain that must be applied, in this order, to rebuild the replica's newest state: the
+   * latest snapshot, if there is one, and the deltas after it. If concurrent writes forked the chain, every branch is
+   * included.
+   */
   readonly items: readonly ChainItem[];
-  /** The hashes of the items that no other one names. There are several if two devices wrote concurrently. */
+  /**
+   * The hashes of the chain's tips: the items that no other item links to as its predecessor. There are several if two
+   * devices wrote concurrently.
+   */
   readonly ends: readonly string[];
-  /** The hashes of items that another item links to, and that are missing. */
+  /**
+   * The gaps in the hash-linked chain: hashes that an item names as its predecessor, but for which no item is present.
+   */
   readonly missing: readonly string[];
 }
 

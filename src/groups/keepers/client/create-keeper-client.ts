@@ -21,10 +21,16 @@ export interface SelectionPort {
    * @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor
    */
   readonly saveCursor: (key: string, cursor: ChainCursor | null | undefined) => void;
-  /** Whether the host of a store is a member of the group. */
+  /**
+   * Whether the given keeper is this device or another member of the group, rather than a node outside the group.
+   * Members can act as keepers for each other.
+   */
   readonly isInside: (keeper: PeerId) => boolean;
   readonly isFriend: (keeper: PeerId) => boolean;
-  /** Called when this device has read all stores of a keeper that only a departed member had announced. */
+  /**
+   * Called when this device has finished reading all stores at a keeper that it no longer needs: one whose address was
+   * published only by a member who has since left the group or been removed. The group's keepers are then chosen anew.
+   */
   exhausted(): void;
   /** Called when a keeper has lost data that this device put there. */
   lost(keeper: PeerId): void;
@@ -41,8 +47,9 @@ export interface KeeperClient {
 }
 
 /**
- * The replicas of the membership log, which are read from a keeper before all others, since they decide whose data
- * count.
+ * The names of the two replicas that make up the membership log: `roll` is the main one, and `more` has the statements
+ * that a node on group protocol v1 cannot read. Both are read from a keeper before all other replicas, because
+ * membership decides which authors' data are accepted.
  */
 const FIRST = ['roll', 'more'];
 const REASONS = {

@@ -1,8 +1,9 @@
 /**
- * Tracks keepers that only a departed member had announced. A member's entries in the shared map vanish when it leaves,
- * and a mailbox item can report the departure before this device has read the member's last messages and statements
- * from the keeper. So this device reads such a keeper's stores to their end, also after a restart, and uploads nothing
- * there. Sans-I/O.
+ * Tracks keepers whose addresses were published only by a member who has since left the group. Those addresses vanish
+ * from the group's shared map as soon as this device learns that the member has left. It can learn that from a sealed
+ * box in its mailbox, before it has downloaded the member's last messages and statements from the keeper. So this
+ * device remembers such a keeper, also across restarts, until it has downloaded everything that the keeper holds for
+ * the group. It uploads nothing there. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { UNUSED_STORE_MS } from '../server/wire.ts';
@@ -38,10 +39,10 @@ export class FormerKeepers {
   }
 
   /**
-   * Notes the keepers that the group's shared map no longer names. Each is tracked for as long as a keeper retains an
-   * unused store.
-   * @param named the keepers that the map names now
-   * @returns the named keepers, and then the former ones
+   * Records which keepers have disappeared from the group's shared map. Such a former keeper is remembered for up to 30
+   * days, which is how long a keeper retains a store that nobody uses.
+   * @param named the keepers that the shared map lists now, with their addresses
+   * @returns the keepers in `named`, followed by the former keepers
    */
   update(named: ReadonlyMap<PeerId, Addresses>): readonly (readonly [PeerId, Addresses])[] {
     const nowMs = this.#port.now();

@@ -5,7 +5,10 @@ import type { StoreRequests } from './store-requests.ts';
 
 export class KeeperAdapter {
   readonly #port: KeeperAdapterPort;
-  /** Created with the first request about an encrypted store. */
+  /**
+   * Sends the group's subscriptions, reads and writes to the keepers and members that store its ciphertext. It is
+   * created when the first of these requests is made.
+   */
   #stores: StoreRequests | undefined;
 
   constructor(port: KeeperAdapterPort) {
@@ -21,15 +24,18 @@ export class KeeperAdapter {
         if (refused !== undefined) returned(keeper);
       });
     if (request.type === 'drop') return members.drop(request.storeId);
-    // The keeper client's code is imported lazily. Only that code makes the types of request that are handled below, so
-    // it has loaded by now.
+    // The module that syncs a group with keepers is imported lazily, and `keeperCode$` holds it once it has loaded. The
+    // remaining types of request originate only in that module, so it must have loaded by now.
     const code = keeperCode$.value!;
     if (request.type === 'redact')
       return void code.redact(keepers, our, request.job).then((how) => redacted(request.job, how));
     (this.#stores ??= new code.StoreRequests(this.#port)).perform(request);
   }
 
-  /** Checks anew who may use the encrypted store that this device hosts. Call it when the members have changed. */
+  /**
+   * This device can act as a keeper for the other members of its group. This rechecks which peers may use the store
+   * that it hosts for them. Call it when the members have changed.
+   */
   membersChanged(): void {
     this.#stores?.membersChanged();
   }

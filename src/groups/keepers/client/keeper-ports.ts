@@ -47,7 +47,10 @@ export interface GroupKeepersPort {
   /** The keepers that members have published in the group's map. */
   readonly announced: AnnouncedKeepers;
   now(): number;
-  /** The effects of the current event. */
+  /**
+   * Returns the object that collects the effects of the event that the group's state machine is handling. The caller
+   * adds its own effects to it: requests to keepers, values to save, and updates for the app.
+   */
   outcome(): {
     readonly keeperRequests: KeeperRequest[];
     readonly saves: (readonly [key: string, value: unknown])[];
@@ -63,9 +66,12 @@ export interface KeeperAdapterPort {
   readonly keepers: SharedKeeperConnections;
   readonly members: MemberHostedStores;
   isMember(peer: PeerId): boolean;
-  /** Runs an event of the core. */
+  /**
+   * Calls `run` as one event of the group's sans-I/O state machine. `run` gets the component that syncs with keepers,
+   * and the current time.
+   */
   runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
-  /** Called when a friend reports its addresses. */
+  /** Called when a keeper reports its own network addresses, which it does only to its friends. */
   introduced(keeper: PeerId, addresses: unknown): void;
   /** Called when a keeper refused a mailbox item, or was gone before it got one. */
   returned(keeper: PeerId): void;

@@ -18,16 +18,19 @@ import type { Replica } from '../../sync/anti-entropy.ts';
 import { MAX_ANNOUNCED } from './announced-keepers.ts';
 
 /**
- * Why keepers are chosen anew. `neighbours`: the neighbours, or the replicas that they have open, have changed. `told`:
- * the announced keepers have changed.
+ * The reason to select again the keepers that this device syncs with.
+ * - `neighbours`: the group's neighbours have changed, or the replicas that they sync, such as Yjs documents.
+ * - `told`: the keepers that members list in the group's shared map have changed, or this device has finished reading
+ *   from a keeper that only a former member had listed.
  */
 type ReviewReason = 'neighbours' | 'told';
 
 /** The key prefix of the saved cursor in each chain. A value of `null` means that the chain must be read again. */
 const CURSORS = 'keeper/';
 /**
- * A placeholder keeper id. The store id derived for it depends only on the group key, so it gives all members the same
- * seed for ranking their friends as candidate keepers.
+ * A dummy keeper id. The id of a group's store at a keeper is derived from the group key and the keeper's id, so with
+ * this fixed id all members derive the same value. They use that value to seed the pseudorandom order in which they
+ * choose friends to ask to be keepers.
  */
 const NOBODY = '0'.repeat(64) as PeerId;
 /** The most friends that are asked to be keepers for a group (our choice). */
@@ -46,38 +49,47 @@ export class KeeperSelection {
   /** Tracks the keepers that only departed members had announced. {@link attach} creates it. */
   #former: FormerKeepers | undefined;
   /**
-   * Schedules the redaction of this device's uploads. {@link attach} creates it, if the group's protocol version erases
-   * messages.
+   * Schedules the erasure of messages that their authors have deleted (taken back) from the data that this device has
+   * uploaded to keepers. It is set when the keeper client is connected to this object ({@link attach}), and only if the
+   * group's protocol version supports erasing messages.
    */
   #uploads: Uploads | undefined;
   readonly #replicas = new Map<string, Replica>();
-  /** The saved cursors in the keepers' chains, as they were at the start. */
+  /**
+   * How far this device had read each chain at the group's keepers, as loaded from the group's saved values when this
+   * object was created.
+   */
   readonly #cursors: ReadonlyMap<string, ChainCursor | undefined>;
   #log: Replica | undefined;
   #friends: readonly PeerId[] = [];
-  /** Whether any friend or announced keeper is asked to store the group's data. */
+  /**
+   * Whether this device has at least one peer to ask to store the group's data: a friend of the user, or a keeper whose
+   * address a member has published in the group's shared map.
+   */
   isAsking = false;
   /**
-   * Whether the app's replicas are being read from the encrypted stores that members host. Until that ends, this device
-   * is not caught up.
+   * Whether this device has yet to finish reading the app's shared data, such as Yjs documents, from the members that
+   * store it as keepers. While this is true, the device does not count as up to date with the group, since those
+   * members may have changes that it lacks.
    */
   isReading = false;
   readonly #mail: MailboxKeyDistribution;
   /**
    * The keepers' ids and the epoch secrets' hashes, joined into one string to detect a change of either. After a
-   * change, the mailbox key distribution is given the id of the group's current store at each keeper.
+   * change, the id of the group's current store at each keeper is recorded anew for sending sealed boxes: a keeper
+   * accepts a sealed box from a non-friend only with the id of an existing store.
    */
   #notedStores = '';
   /** The list of keepers that was last reported to the app, as JSON, so that only changes are reported. */
   #reported = '[]';
   /**
-   * For each keeper that members have announced, the addresses that were last passed on for dialling, so that only
-   * changes are passed on.
+   * For each keeper whose addresses members have published, the addresses that this device last gave to connection
+   * management so that it can dial the keeper. They are given again only if they change.
    */
   readonly #found = new Map<PeerId, string>();
   /**
-   * The kinds of change, of the neighbours or of the keepers that members have published, that have happened and may
-   * require choosing the group's keepers anew.
+   * The pending reasons to choose the group's keepers anew, such as a change in this device's neighbours, or in the
+   * keepers that members have published.
    */
   readonly #due = new Set<ReviewReason>();
 
@@ -132,7 +144,10 @@ export class KeeperSelection {
     for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
   }
 
-  /** Whether some keeper has everything that this device has, and this device has read all that is there. */
+  /**
+   * Whether this device is fully synchronised with at least one keeper: that keeper has all of this device's data for
+   * the group, and this device has downloaded all the data that the keeper has for the group.
+   */
   get hasAll(): boolean {
     return this.#keepers.some(({ hasAll }) => hasAll);
   }
@@ -148,7 +163,10 @@ export class KeeperSelection {
     this.run((keeperSync) => keeperSync.remove(name, this.#port.now()));
   }
 
-  /** Call it in the event that erases a message. The content is then purged from the disk, and redacted at keepers. */
+  /**
+   * Schedules the removal of an erased message's content from the database files, and from the copies that this device
+   * has uploaded to keepers. Call it during the event of the group's core that erases the message.
+   */
   erased(author: PeerId, number: number): void {
     const outcome = this.#port.outcome();
     outcome.isErasure = true;
@@ -177,12 +195,14 @@ export class KeeperSelection {
   }
 
   /**
-   * Runs an action on the keeper client, and then posts the mailbox items, starts the redactions and reports the
-   * changes of keepers that follow from it.
+   * Calls `act` with the object that syncs the group with its keepers, and then does the follow-up work. It sends
+   * queued sealed boxes to the keepers' mailboxes, starts any pending erasure of taken-back messages at the keepers,
+   * and tells the app if the list of keepers or their status has changed.
    */
   run(act: (keeperSync: KeeperSync) => void): void {
-    // The stores that members host may have changes to the app's replicas that this device lacks. So this device does
-    // not count as caught up until the keeper client has loaded and read those stores.
+    // The keeper client's code has not loaded yet. Members act as keepers for each other's shared data, such as Yjs
+    // documents, and may store changes that this device lacks. So if the app has such data open, report that reading
+    // from keepers is still in progress, or this device would count as caught up too early.
     if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
     act(this.#sync);
     this.isReading = this.#sync.isReading;
@@ -200,10 +220,10 @@ export class KeeperSelection {
   }
 
   /**
-   * The keepers as the app sees them. A keeper's `hasAll` tells the app that the keeper has all of this device's data.
-   * It stays false while taken-back content is being erased there, and until this device has posted its queued sealed
-   * boxes there. After a key rotation, members need the secret in those boxes to derive the id of the group's new
-   * store.
+   * The list of keepers that is reported to the app. A keeper's `hasAll` flag means that it has all of this device's
+   * data. The flag stays false while taken-back content is being erased at that keeper, and while this device has
+   * sealed boxes left to upload to it. Those boxes matter after a key rotation: they carry the new secret, without
+   * which members cannot find the group's new store at the keeper.
    */
   get #keepers(): readonly Keeper[] {
     return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
@@ -234,14 +254,16 @@ export class KeeperSelection {
   }
 
   /**
-   * Replies to a sealed box from a member with the current epoch secrets, if the box asks for them or lacks one of
-   * them.
-   * @param item the content of the box, which must be merged already
+   * Sends the current epoch secrets to the member who wrote a sealed box, if the box requests them, or if it carries
+   * secrets but lacks a current one.
+   * @param item the decrypted content of the box. The caller must already have added the secrets and statements in it
+   *   to this device's own
    */
   answer(item: readonly Uint8Array[]): void {
     this.#mail.answer(item);
-    // The line above may have queued a reply in a sealed box. Post it now, since the user may close the app before the
-    // next tick. `run` posts all queued boxes after it has called its argument, so an empty function will do.
+    // The line above may have queued a reply, as a sealed box for the member's mailbox at a keeper. Send it now, since
+    // the user may close the app before the next tick. `this.run` calls the given function and then sends the queued
+    // boxes to the keepers, so an empty function will do.
     this.run(() => undefined);
   }
 
@@ -281,8 +303,10 @@ export class KeeperSelection {
   }
 
   /**
-   * Chooses the keepers. All members rank friends in the same order. Call it when the members, the secrets, or the
-   * replicas that neighbours have open have changed.
+   * Chooses the peers that this device asks to store the group's data as keepers. The user's friends are tried in a
+   * pseudo-random order that every member computes alike. Neighbours in the group are asked too, if they do not sync
+   * some of this device's shared data, such as a Yjs document that they have not opened. Call it after a change of the
+   * members, of the epoch secrets, or of the shared data that a neighbour syncs.
    */
   review(): void {
     const { our, members, ring, sync, shared, now } = this.#port;
@@ -291,8 +315,9 @@ export class KeeperSelection {
     const isOurs = members.members.has(our) && !members.isRemoved(our);
     const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
-    // Friends are ranked by a cheap integer hash. Ranking them by their store ids would cost several cryptographic
-    // hashes each, and a user may have thousands of friends.
+    // To choose which friends to ask to be keepers, sort them by a cheap integer hash of their peer id, with a seed
+    // that all members share. Sorting by the id that the group's store would have at each friend would cost several
+    // cryptographic hashes per friend, and a user may have thousands of friends.
     const seed = parseInt(ring.storeAtKeeper(NOBODY)?.id.slice(0, 8) ?? '0', 16);
     const ranked = others.map((peer) => ({ peer, rank: mix32(seed ^ parseInt(peer.slice(0, 8), 16)) }));
     ranked.sort((a, b) => a.rank - b.rank);
@@ -317,8 +342,8 @@ export class KeeperSelection {
   }
 
   /**
-   * Lists the keepers that present or departed members have announced and that are no friends of this user, and
-   * requests links to them.
+   * Lists the keepers whose addresses current or former members have published in the group, and asks the node to
+   * connect to them. It leaves out keepers that are members themselves, or friends of this user.
    */
   #findAnnounced(): readonly PeerId[] {
     const { announced, outcome } = this.#port;

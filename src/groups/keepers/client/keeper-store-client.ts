@@ -27,7 +27,9 @@ export class KeeperStoreClient {
   protected readonly peers: RemoteAgents;
   protected readonly topic: string;
 
-  /** @param topic the wire topic of the agent that has the stores */
+  /**
+   * @param topic the hashed name by which requests address the agent that runs the encrypted stores on a keeper's node
+   */
   constructor(peers: RemoteAgents, topic: string) {
     this.peers = peers;
     this.topic = topic;
@@ -93,7 +95,12 @@ export class KeeperStoreClient {
     this.peers.poke(keeper, this.topic, CLOSE, encodePayload(storeId), () => undefined);
   }
 
-  /** A subscription that ends with its answer. @param heard returns whether the answer is complete */
+  /**
+   * Makes one request to a keeper: subscribes to `path`, receives the keeper's response as one or more facts, and
+   * unsubscribes when the response is complete.
+   * @param heard called with each fact. It returns true if that fact completes the response
+   * @returns a function that cancels the request
+   */
   #once(keeper: PeerId, path: string, heard: (mark: string, data: unknown) => boolean): () => void {
     let isOver = false;
     const end = (): void => {

@@ -10,13 +10,19 @@ export interface KeeperSyncPort {
    * The persistent list of the group's stores from before a key rotation that this device has yet to read to their end.
    */
   readonly retired?: RetiredStores;
-  /** Whether the keeper is a member of the group. Then its store stays the same across key rotations. */
+  /**
+   * Whether the keeper is itself a member of the group. The group uses the same store at such a keeper across key
+   * rotations, whereas at any other keeper it starts a new store for each group key.
+   */
   isInside(keeper: PeerId): boolean;
   /** Whether this device may create a store at the keeper. */
   mayBegin(keeper: PeerId): boolean;
   /** Whether only a departed member had announced the keeper. Its stores are read, and get no uploads. */
   isFormer?(keeper: PeerId): boolean;
-  /** Called when all stores of a keeper that only a departed member had announced have been read to their end. */
+  /**
+   * Called for a keeper whose address was published only by a member who is no longer in the group, once this device
+   * has finished reading all of the group's stores at that keeper.
+   */
   exhausted?(keeper: PeerId): void;
   /** Whether this replica is synchronised through this keeper. */
   wants(keeper: PeerId, name: string): boolean;
@@ -33,7 +39,11 @@ export interface KeeperSyncPort {
    */
   sealErasable?(name: string, item: Uint8Array, upload: Upload): Uint8Array | undefined;
   encode(value: unknown): Uint8Array;
-  /** Decodes the decrypted summary of a chain. @returns `undefined` for malformed bytes */
+  /**
+   * Decodes a value that `encode` has produced. It is used, after decryption, on the summary that is stored with each
+   * chain at a keeper, which describes the data that the chain's items contain.
+   * @returns `undefined` for malformed bytes
+   */
   decode(bytes: Uint8Array): unknown;
   /**
    * Subscribes to the state of the group's store at a keeper. The implementation must call `KeeperSync.linked` at each
@@ -61,8 +71,15 @@ export interface KeeperSyncPort {
   remember(key: string, cursor: ChainCursor | undefined): void;
   /** Deletes the saved read position in a chain. */
   forget(key: string): void;
-  /** Called when a delta from a chain has changed its replica. */
+  /**
+   * Called when a delta that was downloaded from a keeper has been merged into one of this device's replicas, and has
+   * changed that replica.
+   */
   merged(): void;
-  /** Reports that a keeper has `lost` uploaded items, or has served items that seem to be `changed`. */
+  /**
+   * Warns the app of a faulty keeper.
+   * @param what `lost` if the keeper no longer has items that it once stored; `changed` if the items that it sent seem
+   *   to have been altered, because they fail decryption or do not fit their hash chain
+   */
   accuse(keeper: PeerId, what: 'lost' | 'changed'): void;
 }

@@ -76,13 +76,17 @@ const TIMEOUT_MS = 10_000;
  */
 const PUT_TIMEOUT_MS = 60_000;
 /**
- * The most ticks to wait (our choice). `MAX_IDLE`: for a member that hosts a store and does not answer, before this
- * device counts as caught up. `MAX_OLD_IDLE`: for a store from before a key rotation to be read, before its successor
- * is used anyway.
+ * Two timeouts, in ticks (our choice). `MAX_IDLE` applies to a member-hosted store: if its host is silent for longer,
+ * this device stops waiting for its data, and may consider itself caught up without them. `MAX_OLD_IDLE` applies after
+ * a key rotation, while this device finishes reading a keeper's store for the old group key: if the keeper is silent
+ * for longer, this device abandons that store, and goes on with the store for the new key.
  */
 const MAX_IDLE = 2;
 const MAX_OLD_IDLE = 24;
-/** The most chain states retained for one store: twice the 512 chains that a correct keeper allows. */
+/**
+ * The most chains in one of a keeper's stores for which this device remembers the state that the keeper reports, such
+ * as the number and hash of the last item. It is twice the 512 chains that a correct keeper allows in a store.
+ */
 const MAX_STATES = 1_024;
 
 const NOTHING = new Uint8Array(0);
@@ -94,7 +98,10 @@ export class KeeperSync {
   #keepers: readonly PeerId[] = [];
   /** The group's stores at keepers and members to which this device subscribes, by id. */
   readonly #stores = new Map<string, RemoteStore>();
-  /** The chain that was read last for each replica, so that only one keeper is read at a time. */
+  /**
+   * By replica name, the chain that this device most recently began to download from a keeper. Several keepers may have
+   * the same data, so the replica's chains at other keepers wait until that download has ended.
+   */
   readonly #reading = new Map<string, RemoteChain>();
   readonly #cursors: ChainCursors;
 
@@ -123,7 +130,10 @@ export class KeeperSync {
     );
   }
 
-  /** The reachable keepers outside the group, whether they have data of the group or not. */
+  /**
+   * The keepers that this device uploads to and that have answered on their current link, whether or not they hold any
+   * of the group's data yet. Keepers that are themselves members of the group are left out.
+   */
   get answering(): readonly PeerId[] {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
@@ -144,8 +154,9 @@ export class KeeperSync {
   }
 
   /**
-   * Whether this device is still waiting for data from an encrypted store that a member of the group hosts. That member
-   * may be this device itself. A member that has not answered for a few ticks is disregarded.
+   * Whether this device is still waiting for data from a member-hosted store: an encrypted store that a member of the
+   * group, possibly this device itself, holds in the role of a keeper. A store is not waited for if its host has left
+   * this device's subscription unanswered for more than `MAX_IDLE` ticks.
    */
   get isReading(): boolean {
     return [...this.#stores.values()].some((store) => {
@@ -221,8 +232,9 @@ export class KeeperSync {
   tick(nowMs: number): void {
     for (const [store, chain] of this.#all()) {
       const { job } = chain;
-      // Time out the chain's running request. A deadline that is further ahead than the longest timeout shows that the
-      // clock was set back, and counts as expired, too.
+      // Time out the request to the keeper that is in progress for this chain. No request has a longer timeout than an
+      // upload (`PUT_TIMEOUT_MS`), so a deadline that is further in the future than that means that the clock was set
+      // back. Such a request is timed out, too.
       if (job !== undefined && (nowMs >= job.untilMs || nowMs < job.untilMs - PUT_TIMEOUT_MS)) {
         chain.job = undefined;
         if (job.type === 'put') markIncomplete(chain);
@@ -280,8 +292,9 @@ export class KeeperSync {
       const chain = chainOf(store, name);
       if (chain === undefined) continue;
       if (tip !== state[1]) chain.changedMs = isFresh ? -Infinity : nowMs;
-      // If the chain has changed, its cached summary is dropped and fetched again. A store from before a key rotation
-      // is exempt: a removed member still has its keys, and could have written the new summary.
+      // This device caches a summary of the data in each of the keeper's chains. If the keeper reports that a chain has
+      // changed, drop the cached summary, so that it is fetched again. The exception is a store from before a key
+      // rotation: a removed member can still write to that store, so a newer summary there cannot be trusted.
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
     for (const chain of [...store.chains.values()]) {
@@ -331,8 +344,11 @@ export class KeeperSync {
   }
 
   /**
-   * Notes the end of a keeper's answer to `read`, after which more items may have to be requested.
-   * @param number of the last item received
+   * Called when a keeper's answer to a request for a chain's items is complete. If the answer stopped short of the
+   * chain's end, the remaining items still have to be requested.
+   * @param on the id of the store at the keeper
+   * @param id the id of the chain
+   * @param number the position in the chain of the last item received
    */
   ended(on: string, id: string, number: number, nowMs: number): void {
     const store = this.#stores.get(on);
@@ -355,7 +371,10 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /** Handles the keeper's answer to the upload of an item or a summary to a chain. */
+  /**
+   * Handles a keeper's acceptance or refusal of an upload to a chain. An upload appends an item to the chain, or
+   * replaces the anti-entropy summary (such as a version vector) that describes the chain's content, or does both.
+   */
   answered(on: string, id: string, refused: string | undefined, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -366,16 +385,18 @@ export class KeeperSync {
       chain.job = undefined;
       markIncomplete(chain);
       if (refused === 'closed') store.isClosed = true;
-      // If the keeper refused the upload as `behind` and the chain's last item has changed, another member won the
-      // compare-and-swap. Any other refusal is a fault of the keeper, and causes a backoff.
+      // An upload is a compare-and-swap on the chain's last item, and the keeper answers `behind` if that comparison
+      // fails. If the last item has indeed changed, another member appended first, and this device can carry on at
+      // once. Otherwise, or on any other refusal here, assume that the keeper is at fault, and back off.
       else if (refused !== 'behind' || tip === job.after) backOff(chain, nowMs);
       this.#advance(store, chain, nowMs);
       return this.#finish(store, nowMs);
     }
     const isLast = job.sent === partsIn(job.bytes);
     chain.read = job.cursor;
-    // The keeper may already have reported a later item by another member, and that newer chain state must not be
-    // overwritten.
+    // While this upload was in flight, the keeper may have reported that another member has appended a later item to
+    // the chain. In that case, this device's record of the chain's last item must not be set back to the item just
+    // uploaded.
     const isNewest = last <= job.cursor[0];
     const mark = isLast && job.isSure ? this.#markOf(chain, job.summary) : '';
     if (isNewest) store.states.set(id, [...job.cursor, mark, bytes, isCut]);
@@ -388,7 +409,10 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /** Subscribes again to the keeper's unread stores from before a key rotation, as after a restart. */
+  /**
+   * Subscribes again, for example after a restart, to the stores that the group used at this keeper before a key
+   * rotation and that this device has not yet read to their end.
+   */
   #resume(keeper: PeerId): void {
     for (const sealed of this.#port.retired?.at(keeper) ?? []) {
       this.#stores.set(sealed.id, { ...remoteStoreOf(keeper, sealed, false), isOld: true });
@@ -436,9 +460,10 @@ export class KeeperSync {
   }
 
   /**
-   * Unsubscribes from a store from before a key rotation once it is read to its end, or its keeper does not answer. The
-   * last summary of each of its chains is handed to the new store at the same keeper, so that only newer data are
-   * uploaded there.
+   * After a key rotation, the group has an old and a new store at each keeper. This unsubscribes from the old store
+   * once this device has read all of it, or the keeper has been silent for too long. For each chain that was read to
+   * its end, the summary of its content (such as a version vector) is remembered, so that this device uploads to the
+   * new store only the data that the old one lacks.
    */
   #finish(store: RemoteStore, nowMs: number): void {
     if (!store.isOld) return;
@@ -467,8 +492,9 @@ export class KeeperSync {
   }
 
   /**
-   * Starts tracking a chain for each named replica that is to be synchronised through this store's keeper, and stops
-   * tracking the chains of the other named replicas.
+   * Updates which chains this device reads and writes in one store at a keeper. For each replica in `names`, it adds
+   * the replica's chain to `store.chains` if the replica should be synchronised through that keeper, and removes the
+   * chain if not.
    */
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
@@ -488,9 +514,10 @@ export class KeeperSync {
   }
 
   /**
-   * Starts the next request for a chain whose read or upload has ended, and then for the chains that had to wait for
-   * it. Those are the chains of the same replica at other keepers and, if this chain holds the membership log, which is
-   * read first, the other chains in its store.
+   * Call it when a download from a keeper's chain, or an upload to it, has ended. It starts that chain's next request,
+   * if one is needed, and then does the same for the chains that may have been waiting for it. Those are the chains
+   * that hold the same replica at other keepers. If the chain holds the membership log, which is downloaded before the
+   * other replicas, they also include all other chains in the same store.
    */
   #advanceDependents(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     this.#advance(store, chain, nowMs);
@@ -500,9 +527,11 @@ export class KeeperSync {
   }
 
   /**
-   * Starts the next request for a chain that has none running: fetching its summary, reading items, or uploading.
-   * @param isDue false if the request may wait for the next tick. By default it may, unless the store is from before a
-   *   key rotation, or the chain has `isUrgent` set, as after a new link to the keeper or when the group closes
+   * Starts the next request to the keeper for one chain, unless one is already in flight. The request fetches the
+   * chain's anti-entropy summary, reads its items, or uploads new data.
+   * @param isDue true to send the request now, false to leave it for the next tick. It defaults to true only if the
+   *   store is from before a key rotation, or the chain is flagged as urgent, as it is after this device has connected
+   *   to the keeper and when the group is closing
    */
   #advance(
     store: RemoteStore,
@@ -533,9 +562,10 @@ export class KeeperSync {
   }
 
   /**
-   * A key rotation starts a new store at the keeper. An empty chain there inherits the last summary of the same
-   * replica's chain in the old store. The data in that summary then count as uploaded, and only newer data go into the
-   * new chain. The inherited summary is discarded once a member has written to the new chain. If that chain is ever
+   * Avoids uploading a whole replica again after a key rotation, which starts a new store at the keeper. Each chain has
+   * a summary, such as a version vector, that says which of the replica's data are already uploaded. While the chain in
+   * the new store is empty, it is given the last summary of the same replica's chain in the old store, so only newer
+   * data are uploaded. Once a member has written to the new chain, the old summary is discarded: if the chain is ever
    * empty again, the keeper has lost its data, and everything must be uploaded.
    */
   #begin(store: RemoteStore, chain: RemoteChain): void {
@@ -544,8 +574,10 @@ export class KeeperSync {
   }
 
   /**
-   * Decides whether a chain with unread items can be skipped, because this device already has all that the chain's
-   * summary lists. If not, it requests the chain's summary or its next items.
+   * Decides whether this device can skip downloading a chain from a keeper. It can if it has read none of the chain
+   * yet, and its local replica already has all the data that the chain holds, according to the chain's anti-entropy
+   * summary. Otherwise this method asks the keeper for the chain's next items, or first for that summary if it is
+   * needed and still unknown.
    * @returns whether the chain can be skipped
    */
   #maySkipReading(store: RemoteStore, chain: RemoteChain, replica: Replica, nowMs: number): boolean {
@@ -562,10 +594,12 @@ export class KeeperSync {
     // The new store gets only the data that the old one lacks.
     if (!store.isOld && [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper)) return true;
     const [, tip, mark] = stateOf(store, chain);
-    // A chain with items and no summary hash (`mark`) shows that another member is uploading a delta as several items,
-    // and has not finished. Wait for the next item, up to the timeout.
+    // A large delta is uploaded as several chain items. If the chain is not empty (`tip`) but the keeper reports no
+    // hash that summarises its content (`mark`), another member is in the middle of such an upload. Wait for the next
+    // item, for at most `TIMEOUT_MS` after the chain last changed.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
-    // The same replica is being read from another keeper, which may bring the same data.
+    // Wait while this device is downloading the same replica from another keeper, since that download may bring the
+    // same data as this keeper has.
     if (this.#reading.get(chain.name)?.job?.type === 'read') return true;
     if (this.#first.includes(chain.name)) return false;
     return this.#first.some((name) => {
@@ -581,8 +615,10 @@ export class KeeperSync {
 
   #read(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     const [last] = stateOf(store, chain);
-    // This device has not read the chain's last item, and yet its read position is not before that item. So the keeper
-    // has lost items, and other members may have appended new ones under the same numbers. Read from the start.
+    // A keeper numbers a chain's items consecutively, and this device's cursor holds the number and the hash of the
+    // last item that it read. Here that hash differs from the hash of the keeper's newest item, so the cursor's number
+    // should be lower than that item's. If it is not, the keeper has lost items, and other members may have appended
+    // new ones under the same numbers. Then read the chain again from the start.
     if (chain.read[0] >= last) chain.read = START;
     const [after, tip] = chain.read;
     if (after === 0) Object.assign(chain, { parts: [], isBroken: false });
@@ -599,27 +635,30 @@ export class KeeperSync {
     if (!this.#isForOthers(store, chain)) return markDone(chain);
     const { summary, claimed, isOpen } = chain;
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
-    // After a read with missing or altered items, this device may lack data that the chain has. So it does not
-    // overwrite the chain's summary with its own until it has read the chain again. It stops waiting for an intact read
-    // once the chain has had more than one recent failure: such a read, a timeout or a refusal.
+    // Decide whether this upload may replace the summary that the keeper stores to describe the chain's contents. If
+    // items were missing or altered when this device read the chain, it may lack some of those contents, so it first
+    // waits until it has read the chain intact. It gives up waiting once the chain has had more than one recent failure
+    // (a corrupt read, a timeout, or a request that the keeper refused).
     const isSure = chain.againMs === Infinity || chain.faults > 1;
-    // After a key rotation, an empty chain in the keeper's new store inherits the last summary of the same replica's
-    // chain in the old store. That summary is uploaded even if there are no new data, or other members would conclude
-    // that the keeper has none of the replica's data.
+    // A keeper stores each replica as a chain of items, with an anti-entropy summary of their data. A key rotation
+    // starts a new, empty chain, for which this device carries over the old chain's summary. Upload that summary even
+    // if there are no new data, or other members would conclude that the keeper has none of the replica's data.
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
     if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
-    // To notice whether the keeper has lost an earlier upload, compute `unclaimed`: the data that this device has never
-    // uploaded. `claimed` is the summary that the chain had after this device's last upload. Usually the chain still
-    // has that summary. Then `unclaimed` equals the data that the chain lacks, which are computed already.
+    // Detect whether the keeper has lost an earlier upload, by comparing two deltas. `bytes` has the data that the
+    // keeper's chain lacks now. `unclaimed` has the data that the chain would lack if it still had `claimed`, its
+    // summary after this device's last upload. If `bytes` is larger, the chain has lost data. Usually the summary has
+    // not changed since that upload, so the two deltas are equal, and the second need not be computed.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;
     if (unclaimed.length < bytes.length) {
-      // The chain's summary omits data that this device has uploaded before. Either the keeper has lost those data or
-      // pretends to, or a member who lacks them has overwritten the summary. The upload is repeated after a backoff.
+      // The keeper stores a summary of the replica's data that it holds, such as a version vector, and that summary
+      // omits data that this device has uploaded before. Either the keeper has lost those data or pretends to, or a
+      // member who lacks them has overwritten the summary. Upload them again after a backoff.
       chain.claimed = undefined;
       markIncomplete(chain);
       return backOff(chain, nowMs);
@@ -642,9 +681,10 @@ export class KeeperSync {
   }
 
   /**
-   * Whether to upload a replica to a store. Stores from before a key rotation, and keepers that only a departed member
-   * had announced, get nothing. The store that this device hosts for members gets a replica only when the app stops
-   * sharing it, as when it closes a document: until then, members fetch the replica from the app itself.
+   * Whether to upload a replica to a keeper's store. Nothing is uploaded to a store for an earlier group key, or to a
+   * keeper whose address was published only by someone who is no longer a member. This device also acts as a keeper for
+   * the other members. It copies a replica into that local store only when the app closes the replica or the group:
+   * until then, members sync directly with the open replica.
    */
   #isForOthers({ isOld, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
@@ -658,8 +698,9 @@ export class KeeperSync {
     const [last, , , bytes] = stateOf(store, chain);
     if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
     const whole = replica.missing(null, MAX_DELTA_BYTES);
-    // The replica stops encoding at the size limit that it is given. So a snapshot near that limit may be incomplete,
-    // and must not replace the chain's items.
+    // The snapshot of the replica was encoded with a size limit, `MAX_DELTA_BYTES`, and data that do not fit may be
+    // left out. So a snapshot near that limit may be incomplete, and must not replace the items that the keeper stores
+    // for this replica.
     const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
     return isSmall ? whole : undefined;
   }
@@ -671,7 +712,8 @@ export class KeeperSync {
     const isLast = sent + 1 === of;
     const part = bytes.subarray(sent * PART_BYTES, (sent + 1) * PART_BYTES);
     const content = concat([Uint8Array.of(sent, of), part]);
-    // An upload with an empty delta appends no item, and only replaces the chain's summary.
+    // If there are no changes to upload, no item is appended to the chain at the keeper. The request then only replaces
+    // the anti-entropy summary that the keeper stores with the chain to describe its content.
     const isEmpty = bytes.length === 0;
     const plain = writeItem({ before: after || undefined, isWhole, content });
     const item = isEmpty
@@ -705,9 +747,9 @@ export class KeeperSync {
   }
 
   /**
-   * Whether this device may upload to a store. It may if the store has data of the group already. An empty store needs
-   * a host at which this device may create one, and that host must be a member, or else fewer than {@link MAX_KEEPERS}
-   * keepers must have the group's data.
+   * Whether this device may upload to a store at a keeper. It may if the store already has data of the group. If the
+   * store is empty, it may in two cases: the keeper is a member of the group; or the keeper is a friend of the user,
+   * and fewer than {@link MAX_KEEPERS} reachable keepers have data of the group so far.
    */
   #mayPut(store: RemoteStore): boolean {
     return (
@@ -727,7 +769,7 @@ export class KeeperSync {
   }
 
   #markOf(chain: RemoteChain, summary: unknown): string {
-    // Computing a summary's keyed hash is skipped if the replica has returned the same summary object as last time.
+    // Cache the keyed hash of the replica's anti-entropy summary, and recompute it only for a different summary object.
     if (chain.marked?.summary !== summary)
       chain.marked = { summary, mark: chain.sealed.mark(this.#port.encode(summary)) };
     return chain.marked!.mark;

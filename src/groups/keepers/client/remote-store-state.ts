@@ -21,7 +21,10 @@ export const WELL_MS: number = 60 * 60 * 1000;
 export interface KeeperStoreKeys {
   /** The store's id, in 32 hex digits. It is a capability: any peer that knows it may use the store. */
   readonly id: string;
-  /** The secret from which the id and the keys of all chains are derived. */
+  /**
+   * The root secret of the group's store at one keeper. The store's id is derived from it, and so are the id and the
+   * encryption key of each chain in the store.
+   */
   readonly key: Uint8Array;
   chain(name: string): ChainKeys;
 }
@@ -31,17 +34,28 @@ export interface ChainKeys {
   readonly id: string;
   readonly key: Uint8Array;
   /**
-   * A keyed hash of an encoded summary, in 16 hex digits. Only members can compute it, and they compare it to skip
-   * reading a chain.
+   * Returns a keyed hash, in 16 hex digits, of a replica's encoded anti-entropy summary. Only members can compute it.
+   * If the hash of a member's own summary equals the one that the keeper holds for the chain, both have the same data,
+   * so the member need not read the chain.
    */
   mark(content: Uint8Array): string;
-  /** Encrypts an item or a summary. @param nonce random by default */
+  /**
+   * Encrypts data for upload to a keeper: either an item of this chain, or a summary of the state of the replica that
+   * the chain stores.
+   * @param nonce random by default
+   */
   seal(content: Uint8Array, nonce?: Uint8Array): Uint8Array;
-  /** Decrypts an item or a summary. @returns `undefined` for altered bytes, and for those of another chain */
+  /**
+   * Decrypts an item of this chain, or the replica's summary that the keeper stores with the chain.
+   * @returns `undefined` if the ciphertext was altered, or was encrypted with another chain's key
+   */
   open(bytes: Uint8Array): Uint8Array | undefined;
 }
 
-/** A read position in a chain: the last item that this device has read, or need not read. */
+/**
+ * This device's read position in a chain at a keeper: the number and hash of the item after which reading resumes. The
+ * device has read the items up to that one, uploaded them itself, or skipped them as unnecessary.
+ */
 export type ChainCursor = readonly [number: number, tip: string];
 
 /** One part of a delta that is being uploaded, with its keeper, its store, and its position in the chain. */
@@ -51,7 +65,7 @@ export interface Upload {
   readonly chain: ChainKeys;
   /** The number that the item gets in its chain. */
   readonly number: number;
-  /** The index of this part in the delta, from 0. */
+  /** A delta is uploaded to a keeper in one or more parts. This is the zero-based index of the part being uploaded. */
   readonly part: number;
   readonly parts: number;
   readonly delta: Uint8Array;
@@ -63,7 +77,7 @@ export type ChainJob =
       readonly type: 'read';
       untilMs: number;
       readonly after: number;
-      /** The hash of the last item received. */
+      /** The hash of the last item that this read of a keeper's chain has received so far. */
       tip: string;
       bytes: number;
     }
@@ -71,16 +85,23 @@ export type ChainJob =
       readonly type: 'put';
       untilMs: number;
       readonly bytes: Uint8Array;
-      /** The summary of the chain after this upload. */
+      /**
+       * The anti-entropy summary, such as a version vector, of the data that the keeper's chain will hold once this
+       * upload is complete.
+       */
       readonly summary: unknown;
       /**
-       * True if the replica's `summary` may be uploaded as a description of what the keeper's chain holds. False if the
-       * keeper's items were missing or invalid when this device read them, since it may then lack some.
+       * Whether this upload may also overwrite the summary that the keeper stores with the chain, which tells members
+       * what data the chain holds. False if this device found items missing or invalid when it read the chain, since a
+       * summary that it computes could then omit data that the chain has.
        */
       readonly isSure: boolean;
       /** True if the delta is a snapshot of the replica, which supersedes all earlier items. */
       readonly isWhole: boolean;
-      /** How many parts of the delta were sent, each as one item. */
+      /**
+       * How many parts of the delta have been uploaded to the keeper so far. Each part becomes one item of the
+       * replica's chain there.
+       */
       sent: number;
       after: string;
       /** The number and hash of the last item that this upload has sent to the keeper. */
@@ -92,24 +113,35 @@ export interface RemoteStore {
   readonly sealed: KeeperStoreKeys;
   /** True if the keeper is a member of the group. */
   readonly isInside: boolean;
-  /** True if the store is from before a key rotation. It is only read to its end. */
+  /**
+   * True if the store belongs to a group key that a rotation has replaced. This device stays subscribed to such a store
+   * only to download the items that it has not read yet.
+   */
   isOld: boolean;
   /** True if a member has made the store at the keeper read-only, as after a key rotation. */
   isClosed: boolean;
-  /** True after a new link, until the keeper has sent the store's full state. */
+  /**
+   * True from the moment that this device connects or reconnects to the keeper, until the keeper has reported the state
+   * of all chains in this store.
+   */
   isFresh: boolean;
-  /** The state that the keeper reports for each chain, by chain id. `undefined` without a link. */
+  /**
+   * The state of each chain in this store, as the keeper has reported it, by chain id. `undefined` while this device is
+   * not connected to the keeper.
+   */
   states: Map<string, ChainState> | undefined;
   /** The chains, by replica name. */
   readonly chains: Map<string, RemoteChain>;
   /**
-   * By replica name, the last summary of each chain in the store that this one replaced at a key rotation. The data in
-   * those summaries count as uploaded, so this store gets only newer data.
+   * After a key rotation, a new store replaces the old one at the keeper. This has, by replica name, the old store's
+   * last anti-entropy summary, which describes the data of that replica that it held. Those data count as uploaded
+   * already, so only newer data are uploaded to the new store.
    */
   readonly before: Map<string, unknown>;
   /**
-   * How many ticks this device has waited for the keeper to send the store's state or, if the store is from before a
-   * key rotation, its remaining items. `Infinity` if the keeper has refused the subscription to the store.
+   * How many ticks this device has waited for the keeper to report which chains this store has, and where each ends.
+   * For a store from before a key rotation, it instead counts the wait for the items that this device has not read yet.
+   * `Infinity` if the keeper has refused this device's subscription to the store.
    */
   idle: number;
   /** When this device last told the app that the keeper has lost or altered items of this store, in ms. */
@@ -121,15 +153,22 @@ export interface RemoteChain {
   readonly sealed: ChainKeys;
   /** When the chain's tip last changed, in ms. */
   changedMs: number;
-  /** The summary of the chain's content. `null` means empty, and `undefined` that it has to be fetched. */
+  /**
+   * The anti-entropy summary, such as a version vector, of the data in this chain at the keeper. `null` means that the
+   * chain is empty, and `undefined` that the summary has to be fetched from the keeper.
+   */
   summary: unknown;
   /**
-   * True if the chain has items that its summary does not cover, because a member is uploading a delta in parts, or
-   * broke off.
+   * A keeper stores an anti-entropy summary of a chain's content beside the chain. True if the chain has items that
+   * this summary does not describe yet, because a member is still uploading a delta as several items, or stopped
+   * partway through.
    */
   isOpen: boolean;
   read: ChainCursor;
-  /** The parts received so far of an incomplete delta. */
+  /**
+   * A large delta of a replica is stored at the keeper in several parts. These are the parts downloaded so far. They
+   * are joined and merged into the replica once the last one arrives.
+   */
   parts: Uint8Array[];
   /** True if the current pass over the chain's items has found one missing, altered or malformed. */
   isBroken: boolean;
@@ -139,17 +178,24 @@ export interface RemoteChain {
    */
   againMs: number;
   job: ChainJob | undefined;
-  /** A cache of the last summary whose keyed hash, the mark, was computed. */
+  /**
+   * Caches the most recently hashed summary of a replica's content, with its keyed hash (`mark`). The keeper stores
+   * such a hash for each chain. If it equals the hash of this device's own summary, the device need not read the chain.
+   */
   marked: { readonly summary: unknown; readonly mark: string } | undefined;
-  /** The chain's summary after this device's last upload, to detect that the keeper has lost that upload. */
+  /**
+   * The summary of the chain's content just after this device's last upload to it. If the keeper later reports a
+   * summary that lacks data which this one covers, the upload may have been lost, and is repeated.
+   */
   claimed: unknown;
   /** True if the chain's next read or upload must not wait for a tick. */
   isUrgent: boolean;
   /** True if the chain at the keeper has everything that this device has of the replica. */
   isDone: boolean;
   /**
-   * True if the app stops sharing the replica, as when it closes a document or the group. The replica's last changes
-   * must then be uploaded to the store that this device hosts for members, so that they can still fetch them.
+   * True once the app stops sharing this replica, as when it closes a Yjs document or the group. Members can then no
+   * longer fetch the replica from the app. So its last changes must be written to this device's member-hosted store, in
+   * which this device acts as a keeper for the other members.
    */
   isLeaving: boolean;
   /**
@@ -181,9 +227,10 @@ export function remoteStoreOf(keeper: PeerId, sealed: KeeperStoreKeys, isInside:
 }
 
 /**
- * A chain's initial state.
- * @param read the saved cursor
- * @param isAgain whether to read the whole chain again
+ * Creates the state in which this device tracks one chain of items at a keeper.
+ * @param read the saved position up to which this device has read the chain
+ * @param isAgain true if the chain must be read again from its start, because an earlier read found items missing or
+ *   altered
  */
 export function chainIn(sealed: ChainKeys, name: string, read: ChainCursor, isAgain: boolean): RemoteChain {
   return {
@@ -222,12 +269,18 @@ export function isBehind(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.read[1] !== stateOf(store, chain)[1];
 }
 
-/** Whether this device has the whole chain, and knows its summary. */
+/**
+ * Whether this device has finished syncing a chain with the keeper: it has read the chain to its end, has nothing left
+ * to upload or in progress, and knows the anti-entropy summary that describes the chain's content.
+ */
 export function isFinished(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(store, chain);
 }
 
-/** Whether this device has read all chains of a store, or the keeper has refused the subscription. */
+/**
+ * Whether there is nothing more to read from a keeper's store: either this device has read all of the store's chains,
+ * or the keeper has refused to let it subscribe to the store.
+ */
 export function isExhausted(store: RemoteStore): boolean {
   const { states, chains, idle } = store;
   return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(store, chain));
@@ -251,9 +304,10 @@ export function partsIn(bytes: Uint8Array): number {
 }
 
 /**
- * The summary that a chain has once this delta is appended. That is this device's own summary, `ours`, unless the delta
- * was cut at the size limit.
- * @returns `undefined` if the replica cannot tell
+ * Computes the anti-entropy summary, such as a version vector, of a keeper's copy of a replica after this device has
+ * uploaded `delta` to it. If the delta has everything that the keeper lacked, the result is this device's own summary,
+ * `ours`. It differs if the delta was truncated to the maximum size of a delta.
+ * @returns `undefined` if the delta was truncated, and this type of replica cannot compute the summary for that case
  */
 export function summaryAfter(
   replica: Replica | PartialReplica,
@@ -267,8 +321,9 @@ export function summaryAfter(
 }
 
 /**
- * Whether an item continues the hash chain. The first item read needs no predecessor, since earlier ones may have been
- * evicted, and neither does a snapshot.
+ * Whether an item read from a keeper continues the hash chain, that is, carries the hash of the item read before it.
+ * Two items are exempt: the very first that this device reads, since the keeper may have evicted earlier ones, and the
+ * first item of a snapshot, which is a full copy of the replica and supersedes all earlier items.
  */
 export function comesNext(
   { before = '', isWhole, content }: ChainItem,
@@ -278,22 +333,24 @@ export function comesNext(
 }
 
 /**
- * Whether a delta can be uploaded to a keeper: it is within the size limit, and the replica could compute the summary
- * that the chain will have with it.
+ * Whether a delta (the data of a replica that a keeper lacks) can be uploaded to that keeper. It must be within the
+ * size limit. It must also come with an anti-entropy summary of all that the keeper's chain will hold after the upload,
+ * which the replica cannot always compute for a delta that was truncated.
  */
 export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }>): boolean {
   return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
 }
 
 /**
- * Whether a chain with this summary may hold data that this device lacks. That includes messages that the summary's
- * author had pruned from its own log, since the chain may still hold them.
+ * Whether a chain at a keeper may hold data that this device's replica lacks, judging by the chain's summary (for the
+ * message log, a version vector). Messages count even if the member who uploaded the summary had already pruned them
+ * from its own log, since the chain may still hold them.
  */
 export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
 }
 
-/** Notes that the keeper needs nothing more from this device for the chain. */
+/** Records that this device has nothing left to upload to this chain at the keeper. */
 export function markDone(chain: RemoteChain, summary: unknown = chain.summary): void {
   Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
 }

@@ -1,6 +1,7 @@
 /**
- * Remembers the stores from before a key rotation that this device has yet to read to their end. The keyring derives
- * only the current store, so a restart would lose the others, and the messages in them.
+ * Each key rotation starts a new store at every keeper. This file saves the id and encryption key of each older store
+ * that this device has not finished reading. Only the current store's id and key are derived from the group key, so a
+ * restart would otherwise lose access to the older stores and their unread messages.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { storeWith } from '../../keys/keeper-store-keys.ts';
@@ -15,9 +16,9 @@ export interface RetiredStoresPort {
 
 const KEY = 'keeper-retired';
 /**
- * Each key rotation starts a new store at a keeper. This device saves the key of the earlier store until it has read
- * that store to its end. This is the most such keys (our choice). A device asks up to 16 friends to be keepers, and
- * reads up to 4 earlier stores at each, so this is twice the 64 keys that they need.
+ * Each key rotation makes the group start a new store at every keeper. This device saves the encryption key of each
+ * superseded store until it has downloaded everything in that store. It saves at most this many keys (our choice). That
+ * is twice the 64 that it needs, with up to 16 keepers and up to 4 superseded stores at each.
  */
 const MAX_RETIRED = 128;
 
@@ -30,7 +31,10 @@ export class RetiredStores {
     this.#all = (port.saved.get(KEY) as readonly Retired[] | undefined) ?? [];
   }
 
-  /** A keeper's stores from before key rotations that this device has yet to read to their end, oldest first. */
+  /**
+   * Each rotation of the group key starts a new store at a keeper. This returns the ids and keys of the earlier stores
+   * at `keeper` that this device has not finished reading, oldest first.
+   */
   at(keeper: PeerId): readonly KeeperStoreKeys[] {
     return this.#all.filter(([at]) => at === keeper).map(([, , key]) => storeWith(key));
   }

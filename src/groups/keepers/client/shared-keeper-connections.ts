@@ -14,9 +14,9 @@ import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
 import type { Post } from '../server/wire.ts';
 
 /**
- * Receives each mailbox item for this device.
- * @param took call it once the content is on disk. The keeper then deletes the item
- * @returns whether the reader could decrypt the item
+ * A callback that receives each item that a keeper delivers from this device's mailbox.
+ * @param took the callback calls this function once the item's content is on disk. The keeper then deletes the item
+ * @returns whether the callback could decrypt the item
  */
 export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 
@@ -39,7 +39,7 @@ interface Gate {
    */
   mailbox: RemoteWatch | undefined;
   asks: (() => void) | undefined;
-  /** Whether the keeper has told its name or its addresses, as it does to friends. */
+  /** Whether the keeper has sent this node its display name or its addresses. A keeper sends those to its friends. */
   isIntroduced?: boolean;
   readonly waiting: Set<() => void>;
 }
@@ -58,7 +58,10 @@ export class SharedKeeperConnections extends KeeperStoreClient {
   readonly #names = new Map<PeerId, string>();
   readonly #our: PeerId;
   readonly #readers = new Set<MailboxReader>();
-  /** Mailbox items that no group could decrypt, by keeper and number. Their group may open later. */
+  /**
+   * Mailbox items that none of this node's running groups could decrypt, by keeper and then by the item's sequence
+   * number in the mailbox. They are kept because the group that they are meant for may be started later.
+   */
   readonly #unopened = new Map<PeerId, Map<number, Uint8Array>>();
 
   /**
@@ -95,8 +98,9 @@ export class SharedKeeperConnections extends KeeperStoreClient {
   }
 
   palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
-    // A keeper sends its name only to friends. So when a keeper adds this user as a pal (`near`), the groups subscribe
-    // to it again, to get the name.
+    // The event `near` means that the peer has added this user as a pal. A keeper tells its user's display name only to
+    // its pals, when they subscribe. So if the peer is a keeper that has not sent the name yet, each group subscribes
+    // to its store there again.
     const gate = type === 'near' ? this.#gates.get(peer) : undefined;
     if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
     if (type !== 'meet' && type !== 'part') return;
@@ -158,7 +162,10 @@ export class SharedKeeperConnections extends KeeperStoreClient {
     };
   }
 
-  /** Ends the mailbox subscription of a keeper that no group needs, which would otherwise be dialled for ever. */
+  /**
+   * Ends this node's subscription to its mailbox at a keeper, once no group uses that keeper. An open subscription
+   * would make this node redial the keeper for ever.
+   */
   #leave(keeper: PeerId, { mailbox: items }: Gate): void {
     items?.end();
     this.#gates.delete(keeper);

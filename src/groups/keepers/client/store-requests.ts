@@ -8,13 +8,18 @@ import type { KeeperStoreClient } from './keeper-store-client.ts';
 
 export class StoreRequests {
   readonly #port: KeeperAdapterPort;
-  /** The function that ends each subscription, by store id. */
+  /**
+   * This device's subscriptions to the group's encrypted stores at keepers and members. Maps each store's id to the
+   * function that unsubscribes from it.
+   */
   readonly #followed = new Map<string, () => void>();
   /** The ids of the encrypted stores that members host, as opposed to those at keepers outside the group. */
   readonly #inside = new Set<string>();
   /** The store and chain of each open request, by the function that cancels it. */
   readonly #asked = new Map<() => void, { readonly storeId: string; readonly chain: string }>();
-  /** The id of the encrypted store that this device hosts for members. */
+  /**
+   * Members act as keepers for each other. This is the id of the encrypted store that this device hosts in that role.
+   */
   #lent: string | undefined;
 
   constructor(port: KeeperAdapterPort) {
@@ -57,12 +62,18 @@ export class StoreRequests {
     }
   }
 
-  /** Checks anew who may use the encrypted store that this device hosts. Call it when the members have changed. */
+  /**
+   * If this device acts as a keeper for the group's other members, checks again which peers may access the encrypted
+   * data that it stores for them. Call it when the group's members have changed.
+   */
   membersChanged(): void {
     if (this.#lent !== undefined) this.#port.members.lend(this.#lent, (peer) => this.#port.isMember(peer));
   }
 
-  /** Ends all subscriptions and requests. Call it when the core is rebuilt, or the group closes. */
+  /**
+   * Cancels all of the group's subscriptions and pending reads at keepers, including members that act as keepers. Call
+   * it when the group closes, or when its state machine is recreated from the saved values, as after a failed write.
+   */
   end(): void {
     for (const end of [...this.#followed.values(), ...this.#asked.keys()]) end();
     this.#followed.clear();
@@ -98,7 +109,10 @@ export class StoreRequests {
     });
   }
 
-  /** Sends a request, and cancels the chain's previous one, whose late answer would be taken for the new one's. */
+  /**
+   * Sends a keeper a request for a chain's summary or items. It first cancels any unanswered request for the same
+   * chain, because a late answer to the old request would be mistaken for the answer to the new one.
+   */
   #ask(storeId: string, chain: string, begin: (done: () => void) => () => void): void {
     for (const [endOne, on] of this.#asked)
       if (on.storeId === storeId && on.chain === chain && this.#asked.delete(endOne)) endOne();

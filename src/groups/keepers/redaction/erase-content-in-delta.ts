@@ -10,7 +10,10 @@ import type { Entry } from '../../messages/message-log.ts';
 import { AUTHOR_BYTES, headerOf } from '../../keys/group-crypto.ts';
 import { listOf } from '../../messages/wire.ts';
 
-/** The messages of a delta that have erasable content. */
+/**
+ * Decodes a delta of the message log, and returns the messages whose content can be erased. These are in the format of
+ * group protocol v3, where the signed header has only a hash of the content. Take-backs are left out.
+ */
 export function erasableIn(delta: Uint8Array): readonly Entry[] {
   return erasable(listOf(delta)).filter((entry) => entry !== undefined);
 }

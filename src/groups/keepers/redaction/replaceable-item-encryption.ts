@@ -1,6 +1,8 @@
 /**
- * Encrypts items so that a keeper lets only this device replace them, and recognises such items.
- * `proof-of-right-to-redact.ts` has the keeper's check.
+ * Encrypts the items that this device uploads to a keeper, and recognises them when they are read back. An item's nonce
+ * is a hash of this device's id and a secret salt. By revealing the salt, this device can later prove that it uploaded
+ * the item, which the keeper requires before it lets a device replace an item. `proof-of-right-to-redact.ts` has the
+ * keeper's check.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
@@ -26,7 +28,10 @@ export function sealOwn(chain: ChainKeys, our: PeerId, item: Unwrapped): Uint8Ar
   return chain.seal(content, nonceOf(our, saltOf(chain, content)));
 }
 
-/** Decrypts an item of this device. @returns `undefined` for the item of another device, and for altered bytes */
+/**
+ * Decrypts an item from a chain at a keeper, provided that this device uploaded it.
+ * @returns `undefined` if another device uploaded the item, or if its bytes were altered
+ */
 export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnItem | undefined {
   const content = chain.open(sealed);
   if (content === undefined) return undefined;

@@ -1,10 +1,10 @@
 /**
- * The wrapper of a chain's item that its uploader can replace in place. Sans-I/O.
+ * The format of an item in a keeper's chain that the uploading device can later overwrite, to erase content. Sans-I/O.
  *
  *     1 byte with the value 2 · 16 bytes, `tip` · the item: a delta or a snapshot, with the previous item's hash
  *
- * `tip` is zeros in the first upload. In a replacement it is the hash of that first upload, to which the chain's next
- * item links.
+ * Overwriting an item changes its hash, but the chain's next item still links to the original hash. So a replacement
+ * stores that original hash in the field `tip`, which is all zeros in an item that was never replaced.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';

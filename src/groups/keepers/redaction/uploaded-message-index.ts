@@ -16,14 +16,16 @@ import { erasableIn } from './erase-content-in-delta.ts';
 import { sealOwn } from './replaceable-item-encryption.ts';
 
 /**
- * The key prefix of each saved {@link Span}, an entry of the index of this device's uploads. A store id and the span's
- * number follow it.
+ * The prefix of the database keys for the index that records which messages this device has uploaded to which items of
+ * a keeper's chain. Each index entry ({@link Span}) covers a range of consecutive items. Its key is this prefix,
+ * followed by the id of the keeper's store and the number of the range.
  */
 const SPANS = 'keeper-uploads/';
 /**
- * This device indexes which messages it uploaded to which items of a keeper's chain. One index entry covers this many
- * consecutive items (our choice). To erase one message, the device downloads all items of its entry, which is about
- * 100 KiB if the messages are short.
+ * To find a message that must be erased at a keeper, this device keeps an index of the messages that it has uploaded.
+ * Each index entry records which messages lie in a range of consecutive items of the keeper's chain, and this is the
+ * length of that range (our choice). To erase a message, the device downloads the whole range that contains it, which
+ * is about 100 KiB if the messages are short.
  */
 const SPAN_ITEMS = 256;
 /**
@@ -32,42 +34,60 @@ const SPAN_ITEMS = 256;
  */
 const MAX_SPANS = 1_024;
 /**
- * Erasing a taken-back message at a keeper means downloading and replacing stored items. This traffic is limited for
- * each keeper, to a burst and a rate per hour (our choice). The rate amounts to about 100 MiB a day.
+ * To erase a taken-back message at a keeper, this device downloads the stored items that contain the message, and
+ * uploads replacements. That traffic is rate-limited for each keeper. This constant is the largest burst in bytes, and
+ * the next is the sustained rate in bytes per hour, about 100 MiB a day (our choice).
  */
 const BURST_BYTES: number = 16 * 2 ** 20;
 const HOURLY_BYTES: number = 4 * 2 ** 20;
 /**
- * A fixed cost in bytes that each redaction is charged against its keeper's rate limit, on top of its real traffic, so
- * that the rate of small redactions is bounded, too (our choice).
+ * Erasing taken-back content at a keeper is rate-limited by the bytes that it transfers. Each erasure is charged this
+ * many bytes on top of its real traffic, so that the rate of small erasures is bounded, too (our choice).
  */
 const BASE_BYTES: number = 32 * 1024;
-/** How long a redaction may take, and the pause after one that failed, in ms (both our choice). */
+/**
+ * The timeout for one attempt to erase taken-back messages from this device's uploads at a keeper, and the delay before
+ * a failed attempt is retried, in ms (both our choice).
+ */
 const TIMEOUT_MS = 120_000;
 const RETRY_MS = 30_000;
 
-/** One entry of the upload index: the deltas of this device that begin within {@link SPAN_ITEMS} items of one chain. */
+/**
+ * One entry of the index in which this device records where its uploads are stored at keepers, so that it can find and
+ * erase a taken-back message there. An upload is a batch of messages that fills one or more items of a keeper's chain.
+ * An entry covers the uploads that begin within one range of {@link SPAN_ITEMS} consecutive items.
+ */
 interface Span {
   readonly keeper: PeerId;
   readonly shelf: string;
   /** The chain's encryption key, which is saved because the group key may have rotated since. */
   readonly key: Uint8Array;
   /**
-   * The range of chain items that this index entry covers: `from` numbers the first item, `lastFirst` the last one that
-   * begins a delta, and `to` the last item.
+   * This device indexes its uploads by ranges of item numbers in a keeper's chain. `from` is the first item of this
+   * range, and `to` the last. One upload (a delta of the message log) may take several items, and `lastFirst` is the
+   * item at which the last upload in the range begins.
    */
   readonly from: number;
   readonly lastFirst: number;
   readonly to: number;
   readonly atMs: number;
-  /** The lowest and the highest sequence number of each author's messages in the items that this index entry covers. */
+  /**
+   * For each author, the lowest and the highest sequence number of that author's messages in this range of uploads to a
+   * keeper's chain. They show whether the range may contain a given message.
+   */
   readonly authors: Readonly<Record<string, readonly [number, number]>>;
-  /** The ids of taken-back messages whose content may still be in the items that this index entry covers. */
+  /**
+   * The ids of taken-back messages that have yet to be erased at the keeper. Their content may still be in the items
+   * numbered `from` to `to` of the keeper's chain.
+   */
   readonly ids: readonly string[];
 }
 
 export interface Redaction extends Span {
-  /** Whether the group still uploads to this store. */
+  /**
+   * Whether the keeper's store in which messages are to be erased belongs to the current group key. After a key
+   * rotation, the group uploads to a new store.
+   */
   readonly isCurrent: boolean;
 }
 
@@ -77,7 +97,10 @@ export interface Redacted {
    * runs release 9ff840f, which cannot replace items.
    */
   readonly result: 'done' | 'gone' | 'failed' | 'unsupported';
-  /** The bytes that the redaction has read and written. */
+  /**
+   * The bytes that were downloaded from the keeper and uploaded to it in this attempt to erase taken-back content
+   * there.
+   */
   readonly bytes: number;
 }
 
@@ -87,13 +110,19 @@ export interface UploadsPort {
   save(key: string, value: unknown): void;
   /** The id of the group's current store at a keeper. */
   storeIdAt(keeper: PeerId): string | undefined;
-  /** Starts a redaction. Call {@link Uploads.redacted} with its result, unless the link is lost. */
+  /**
+   * Starts a redaction, which erases taken-back messages from the items that this device uploaded to a keeper. The
+   * implementation must pass the result to {@link Uploads.redacted}, unless the link to the keeper is lost first.
+   */
   redact(job: Redaction): void;
 }
 
 interface Schedule {
   readonly budget: TokenBucket;
-  /** When the current redaction or pause began, and how long it lasts at most. */
+  /**
+   * A device erases taken-back messages at a keeper one job at a time, and pauses between jobs. `sinceMs` is when the
+   * current job or pause began, and `waitMs` is the job's timeout or the length of the pause.
+   */
   sinceMs: number;
   waitMs: number;
   running: Redaction | undefined;
@@ -108,8 +137,9 @@ export class Uploads {
   /** The database keys of the index entries whose uploads hold taken-back messages, and so wait for a redaction. */
   readonly #due: Set<string>;
   /**
-   * A message may be taken back before this lazily imported code has loaded, and is then noted in the database. These
-   * are the keys of such notes. `startDue` schedules the erasure of their messages at keepers.
+   * The database keys that mark taken-back messages whose erasure at keepers has yet to be scheduled. This class is
+   * imported lazily, and such a key is saved for each message that is taken back before the class has loaded. The
+   * method {@link startDue} schedules the erasures, and deletes the keys.
    */
   readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();
@@ -124,8 +154,9 @@ export class Uploads {
   }
 
   /**
-   * Encrypts an item of the message log's chain so that this device can replace it later. With the first part of a
-   * delta, it indexes the delta's messages.
+   * Encrypts one item of an upload of messages to a keeper, in such a way that the keeper lets only this device replace
+   * the item later, to erase a taken-back message. An upload may take several items. At the first of them, this also
+   * records which items hold the upload's messages, so that they can be found again.
    */
   seal(item: Uint8Array, upload: Upload): Uint8Array {
     if (upload.part === 0) this.#note(upload);
@@ -142,7 +173,10 @@ export class Uploads {
     }
   }
 
-  /** Whether a redaction at that keeper runs, or only waits for an upload to end. */
+  /**
+   * Whether this device is erasing taken-back messages from the keeper's store, or is ready to start as soon as any
+   * upload to that keeper has finished. False while the next erasure is held back by a rate limit or a back-off.
+   */
   isBusy(keeper: PeerId): boolean {
     return (
       this.#nextFor(keeper) !== undefined &&
@@ -162,8 +196,10 @@ export class Uploads {
       this.erased(author, Number(number));
       this.#port.save(key, undefined);
     }
-    // A keeper that cannot replace items is not asked again while its link lasts. Losing the link ends that pause,
-    // since the keeper may return with a newer release. It also ends a running redaction.
+    // A redaction erases taken-back content at a keeper by replacing the stored items that contain it. If the link to a
+    // keeper is lost, abandon the redaction that is in progress there. Also, a keeper whose release cannot replace
+    // items gets no more such requests while it stays connected. Allow them again once its link is lost, since the
+    // keeper may reconnect with a newer release.
     for (const [keeper, schedule] of this.#schedules)
       if (!answering.includes(keeper) && (schedule.running !== undefined || schedule.waitMs === Infinity))
         Object.assign(schedule, { running: undefined, waitMs: schedule.budget.take(0, this.#port.now()) });
@@ -182,8 +218,8 @@ export class Uploads {
     const key = keyOf(job.shelf, job.from);
     const span = this.#spans.get(key);
     if (span === undefined) return;
-    // The index entry moves to the end of the queue, so that one whose redaction keeps failing does not hold up the
-    // others.
+    // `#due` is the queue of uploads whose copies at a keeper still contain deleted messages. Move this upload to the
+    // end, so that it does not hold up the others if erasing those messages keeps failing.
     if (this.#due.delete(key)) this.#due.add(key);
     if (pauseMs > 0) return;
     const isGone = result === 'gone' && !job.isCurrent;
@@ -230,7 +266,9 @@ export class Uploads {
 
   #waits(keeper: PeerId): boolean {
     const { sinceMs = 0, waitMs = 0 } = this.#schedules.get(keeper) ?? {};
-    // The absolute value keeps a clock that was set far back from prolonging the pause before the next redaction.
+    // Requests to erase taken-back content at a keeper are rate-limited: the next one must wait `waitMs` from the time
+    // `sinceMs`. If the clock is set far back, the elapsed time is negative, and without `Math.abs` the wait would last
+    // until the clock had caught up.
     return Math.abs(this.#port.now() - sinceMs) < waitMs;
   }
 
@@ -249,8 +287,10 @@ export class Uploads {
 }
 
 /**
- * The database key of the upload index's entry that covers a delta.
- * @param number the number of the chain item with which the delta begins
+ * This device keeps an index of which messages it uploaded to which items of a keeper's chain, so that it can erase
+ * them there later. Each index entry covers a fixed range of items. Returns the database key of the entry for an
+ * upload.
+ * @param number the sequence number of the first chain item of that upload
  */
 function keyOf(storeId: string, number: number): string {
   return `${SPANS}${storeId}/${Math.floor(number / SPAN_ITEMS)}`;

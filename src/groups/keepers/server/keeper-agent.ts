@@ -56,7 +56,7 @@ const DAY_MS: number = 24 * 60 * 60 * 1000;
 export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   maxBytes: 32 * 2 ** 20,
   maxStores: 1_000,
-  // A store's state, which lists all its chains, must fit one payload.
+  // The keeper sends a store's subscribers the list of all chains in that store, and the list must fit in one message.
   maxChains: 512,
   unusedMs: UNUSED_STORE_MS,
   replacedMs: DAY_MS,
@@ -121,9 +121,10 @@ class Keeper {
   /** The paths of the stores that have subscribers, once for each subscriber. */
   readonly #followed: string[] = [];
   /**
-   * Devices that have collected an item from their mailbox. They may post to mailboxes, so that they can reply. Any
-   * other sender has to be a friend of the keeper, or give the id of an existing store. A device that was away for long
-   * may be unable to do that, since the only store whose id it knows may have expired.
+   * Devices that have collected an item from their mailbox at this keeper. They may post to other mailboxes, so that
+   * they can reply. Any other sender must be a friend of the keeper, or give the id of a group's store that exists
+   * here. A device that has been offline for long needs this exception, since the keeper may have deleted, as unused,
+   * the only store whose id the device knows.
    */
   readonly #readers = new Set<PeerId>();
   /**
@@ -152,17 +153,18 @@ class Keeper {
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
     this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
-    // The database's files may still contain the bytes of items that were deleted before this start. `#hasRemains`
-    // makes the next daily cleanup (`tidy`) rewrite the files without them. The flag is set only after the call of
-    // `tidy` above, or every start would rewrite the files of all stores.
+    // The database's files may still contain the bytes of items that the keeper deleted before this process started.
+    // Set the flag that makes the next daily cleanup purge those bytes, by rewriting the files. The same cleanup
+    // (`tidy`) has just run as part of startup. The flag is set only after that run, or every startup would rewrite the
+    // files of all stores.
     this.#hasRemains = saved.length > 0;
     return effects;
   }
 
   /**
-   * The daily cleanup: deletes expired data, and purges their bytes from the database's files. Without the purge, a
-   * message that is taken back later could linger in those files, since members can only redact items that the keeper
-   * still serves.
+   * The daily cleanup: deletes expired data, and also purges their bytes from the database's files. The purge cannot
+   * wait until an author deletes a message, because members can only ask the keeper to erase items that it still
+   * serves. Without it, the bytes of an expired message could remain on disk after its author has deleted it.
    */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
     // A subscription may last longer than the expiry time, so an open subscription postpones its store's expiry.
@@ -241,7 +243,10 @@ class Keeper {
     return typeof outcome === 'string' ? refuse(outcome) : this.#done(outcome);
   }
 
-  /** Replaces an item for its uploader. The length stays the same, so no quota changes. */
+  /**
+   * Overwrites an item of a chain that this keeper stores, if the request comes from the device that uploaded the item.
+   * The new item must be as long as the old one, so the number of stored bytes does not change.
+   */
   async #replace(
     { shelf: storeId, chain, number, salt, item }: Replacement,
     { src }: Bowl,

@@ -7,13 +7,17 @@ import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
 import type { MemberHostedStores } from './member-hosted-stores.ts';
 
 /**
- * The database files each value under an agent's name. These two names hold the data that this node stores for friends
- * and for members of its groups. They belong to no running agent, since an agent's values would stay in RAM.
+ * The database stores each value under an agent's name. A keeper's data use these two names: the first for the data
+ * that this node stores for friends, the second for the data that it stores for members of its groups. No running agent
+ * has either name, because all values of a running agent are also kept in RAM.
  */
 const KEPT = 'hearsay/kept';
 const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
 
-/** Items and summaries are saved as raw bytes, and all other values as CBOR. */
+/**
+ * Whether the value under this database key is saved as raw bytes instead of CBOR. That applies to the ciphertext that
+ * members upload: the items of a chain, and the chain's anti-entropy summary, such as a version vector.
+ */
 const isBytes = (key: string): boolean => key.startsWith('item/') || key.startsWith('summary/');
 
 export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'about' | 'devicesOf'>): Agent {

@@ -14,8 +14,9 @@ export interface KeeperStoreLimits {
   /** The quota for all stores. Past it, the person with the most bytes loses the oldest files, and then messages. */
   readonly maxBytes: number;
   /**
-   * The most stores. Past it, the friend with the most loses the oldest file. If no file or empty store can be evicted,
-   * a new store is refused.
+   * The maximum number of stores on this keeper. Each file that a group uploads takes a store of its own. At the limit,
+   * the keeper makes room for a new store by deleting an empty one or, failing that, the oldest file of the friend who
+   * has the most stores. If neither exists, the new store is refused.
    */
   readonly maxStores: number;
   /** The most chains in one store. */
@@ -23,7 +24,8 @@ export interface KeeperStoreLimits {
   /** A store that is unused for this long is deleted, in ms. */
   readonly unusedMs: number;
   /**
-   * How long items stay after a snapshot has superseded them, in ms. So a member who was just removed cannot destroy
+   * How long a keeper retains a chain's older items after a member has uploaded a snapshot of the whole replica, which
+   * replaces them, in ms. Without this delay, a member who was just removed could upload a snapshot in order to destroy
    * items that the others have not read.
    */
   readonly replacedMs: number;
@@ -35,7 +37,11 @@ export interface KeeperWrite {
   readonly value: unknown;
 }
 
-/** A value that was loaded from disk, with its size. For items and summaries, only the size is loaded. */
+/**
+ * A key and value that a keeper has loaded from its disk, with the value's size in bytes. For the encrypted data that
+ * members have uploaded (the items of a chain, and the anti-entropy summary of that chain), only the size is loaded,
+ * and not the value.
+ */
 export interface KeeperRecord extends KeeperWrite {
   readonly bytes: number;
 }
@@ -52,7 +58,7 @@ interface Chain {
   readonly name: string;
   /** The device that created the chain. */
   readonly by: PeerId;
-  /** The number of the last item. */
+  /** The sequence number of the newest item that was uploaded to this chain. */
   last: number;
   tip: string;
   mark: string;
@@ -102,10 +108,16 @@ export class KeeperStores {
   readonly #limits: KeeperStoreLimits;
   readonly #stores = new Map<string, KeeperStore>();
   #bytes = 0;
-  /** The bytes in use, by the device that each store counts against. */
+  /**
+   * The bytes of this keeper's storage that each friend's device uses, by device id. Each store is charged to one
+   * device, except a member-hosted store, whose bytes are listed under the store's own id.
+   */
   readonly #shares = new Map<string, number>();
   readonly #personOf: PersonOf;
-  /** Collects the writes to the keeper's disk that the running method causes, for that method to return. */
+  /**
+   * The disk writes that the current call to a method of this class has produced so far. That method returns them to
+   * its caller, which performs them.
+   */
   #changes: KeeperWrite[] = [];
   readonly #changed = new Map<Chain, KeeperStore>();
 
@@ -144,7 +156,10 @@ export class KeeperStores {
     }
   }
 
-  /** The store and the chain that a saved key belongs to. */
+  /**
+   * Looks up the store and the chain named in a key of the keeper's database, such as
+   * `summary/<store id>/<chain name>`.
+   */
   #at(key: string): readonly [KeeperStore, Chain] {
     const [, id, name] = key.split('/');
     const store = this.#stores.get(id!)!;
@@ -182,10 +197,12 @@ export class KeeperStores {
   }
 
   /**
-   * Appends an item or replaces the summary, if `put.after` is the hash of the chain's last item: a compare-and-swap.
-   * @param isFriend whether a peer may own stores. If `undefined`, any writer can create a store
-   * @param tip the hash of the item
-   * @returns the reason for a refusal, or the effects
+   * Handles an upload to a chain. It may append an item, and may replace the encrypted anti-entropy summary that
+   * describes the chain's content. This is a compare-and-swap: it succeeds only if `put.after` is the hash of the
+   * chain's last item.
+   * @param isFriend whether a peer may own stores at this keeper. If `undefined`, any writer can create a store
+   * @param tip the hash of the uploaded item
+   * @returns the reason for a refusal, or else the writes for the disk and the updates for the store's subscribers
    */
   put(
     src: PeerId,
@@ -267,7 +284,11 @@ export class KeeperStores {
     return found;
   }
 
-  /** Deletes expired stores, and the items that a snapshot superseded long ago. */
+  /**
+   * Deletes the stores that have been unused for too long. If a member has uploaded a full copy of a replica to a
+   * chain, it also deletes the chain's items from before that copy, once the grace period `limits.replacedMs` has
+   * passed.
+   */
   tidy(nowMs: number): readonly KeeperWrite[] {
     this.#changes = [];
     for (const store of [...this.#stores.values()]) {
@@ -311,9 +332,10 @@ export class KeeperStores {
   }
 
   /**
-   * Evicts one file or item. It picks the friend whose stores take the most bytes, and within that friend's stores the
-   * person who uploaded most. That person loses the oldest file, or else the oldest item of the largest chain. Stores
-   * that members have made read-only after a key rotation come first, since their items are older.
+   * Frees space by evicting one shared file or one item of a chain. It picks the friend of the keeper whose stores take
+   * the most bytes and, within those stores, the person whose uploads take the most. It evicts that person's oldest
+   * file or, if there is no file, the oldest item of that person's largest chain. If the person has chains in stores
+   * that were made read-only after a key rotation, only those chains are considered, since their items are older.
    */
   #makeRoom(): void {
     const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
@@ -457,7 +479,10 @@ function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
   return { key: `shelf/${id}`, value };
 }
 
-/** The file store that was uploaded first. Those of release 9ff840f have no upload time, and sort by their last use. */
+/**
+ * Among the keeper's stores that each hold one shared file, finds the one whose file was uploaded first. Stores saved
+ * by release 9ff840f have no upload time, and are ordered by when they were last used.
+ */
 function oldestFile(stores: readonly KeeperStore[]): KeeperStore | undefined {
   const sinceMs = ({ chains }: KeeperStore): number => chains.get(FILE_CHAIN)!.wholeMs;
   const files = stores.filter(({ chains }) => chains.has(FILE_CHAIN));

@@ -11,7 +11,10 @@ import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import type { KeeperWrite } from './keeper-stores.ts';
 
 export interface MailboxLimits {
-  /** The most items from one sender: enough to post a new secret to every device of several large groups. */
+  /**
+   * The most items that one sender may have in a keeper's mailboxes, all recipients together. That is enough to post a
+   * new epoch secret to every device of several large groups.
+   */
   readonly maxWritten: number;
   /** The most items for one recipient. */
   readonly maxWaiting: number;

@@ -1,6 +1,7 @@
 /**
- * The encrypted stores that members of a group host for each other, for shared data that the host's app does not open.
- * A device also reads its own store, since the data that others left there are for its app, too. I/O adapter.
+ * The client for member-hosted stores: members of a group act as keepers for each other, and so hold encrypted shared
+ * data, such as a Yjs document, even if their own app has not opened it. A device also reads the store that it hosts
+ * itself, since its own app may need the data that other members have uploaded there. I/O adapter.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
@@ -24,7 +25,10 @@ export class MemberHostedStores extends KeeperStoreClient {
   /** The access check of each store that this device hosts, by store id. */
   readonly #lent = new Map<string, (peer: PeerId) => boolean>();
 
-  /** @param topic the wire topic of the agent `hearsay/members`, which hosts the stores on each member's node */
+  /**
+   * @param topic the network name (a hash) of `hearsay/members`, the built-in agent through which each member's node
+   *   stores encrypted data for the other members, as a keeper does
+   */
   constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {
     super(withOwn(our, own, peers), topic);
     this.#our = our;

@@ -35,7 +35,10 @@ export const PUT = 'put';
 export const CLOSE = 'close';
 export const POST = 'post';
 export const TOOK = 'took';
-/** The poke that deletes a file's store, by its id. Only the person who uploaded the file may send it. */
+/**
+ * The poke that asks a keeper to delete a shared file. A keeper holds each file in a store of its own, and the poke
+ * carries that store's id. Only the person who uploaded the file may send it.
+ */
 export const RELEASE = 'release';
 /**
  * The poke by which an uploader overwrites one of its items, to erase taken-back content ({@link Replacement}). Keepers
@@ -52,8 +55,9 @@ export const FILE_CHAIN: string = '0'.repeat(16);
 export const PART_BYTES: number = 32 * 1024;
 export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
 /**
- * The most bytes of a chain's encrypted summary. With the largest item it fits a payload of 64 KiB. The version vector
- * of a full group needs 26,000 bytes.
+ * The size limit, in bytes, for the encrypted summary of the data in a keeper's chain. One upload carries both a
+ * summary and an item, and at their largest the two still fit into a poke's payload of 64 KiB. The summary of a message
+ * log is a version vector, which needs 26,000 bytes in a group of the maximum size.
  */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
 export const MAX_MAILBOX_ITEM_BYTES = 4_096;
@@ -65,16 +69,20 @@ export const UNUSED_STORE_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 /** The state that a keeper reports for a chain. */
 export type ChainState = readonly [
-  /** The number of the last item, or 0 if there was none. */
+  /** The sequence number of the last item in the keeper's chain, or 0 if the chain has never had an item. */
   number: number,
-  /** The hash of the last item, or "". */
+  /** The hash of the last item in this chain at the keeper, or the empty string if there is no such item. */
   tip: string,
   /**
-   * A keyed hash of the chain's summary. A member whose own summary has the same hash need not read the chain. It is ""
-   * while a delta is being uploaded in parts.
+   * A keyed hash of the chain's anti-entropy summary, which describes the replica's data that the chain holds. A member
+   * whose own replica has a summary with the same hash need not read the chain. The field is "" while a delta is being
+   * uploaded in parts.
    */
   mark: string,
-  /** The size of all items that no snapshot has superseded. */
+  /**
+   * The size in bytes of the chain's stored items, from its latest snapshot on. A snapshot is an upload of the
+   * replica's whole state, which makes the earlier items obsolete.
+   */
   bytes: number,
   /** True if the keeper has evicted the oldest items. */
   isCut: boolean,
@@ -115,8 +123,9 @@ export interface Put {
    */
   readonly whole: number;
   /**
-   * The id of an existing store at this keeper. If this upload creates a new store, that store is charged to the
-   * keeper's friend whose quota the existing one counts against.
+   * The id of a store that already exists at this keeper. Each store counts against the storage quota of one friend of
+   * the keeper, its owner. If this upload creates a new store, the new store gets the same owner as the store named
+   * here.
    */
   readonly beside?: string | undefined;
 }
@@ -142,7 +151,10 @@ export interface Replacement {
 export interface Post {
   readonly to: PeerId;
   readonly bytes: Uint8Array;
-  /** The id of an existing store, which authorises a sender that is no friend of the keeper. */
+  /**
+   * The id of a group's store at this keeper. Only members of the group know that id, so by naming an existing store, a
+   * sender may post to a mailbox without being a friend of the keeper.
+   */
   readonly shelf: string;
 }
 

@@ -1,9 +1,11 @@
 /**
- * Translates the statements of group protocol v1 and v2 into those of v3, whose evaluation then decides which count. In
- * the creator's reign, and without a charter, the result is the members that v2 found.
- * docs/protocol/appendix-upgrades.md specifies the translation.
+ * Translates the membership statements of group protocol v1 and v2 into those of v3. The membership rules of v3 then
+ * decide which of them are valid. As long as the group's creator is still its owner and has signed no list of admins,
+ * those rules give the same members as the rules of v2 did. docs/protocol/appendix-upgrades.md specifies the
+ * translation.
  *
- * A translated statement keeps its id of 16 bytes. On the wire of v3, 16 zero bytes follow it. Sans-I/O.
+ * A translated statement keeps its 16-byte id. Ids in v3 have 32 bytes, so on the wire it is padded with 16 zero bytes.
+ * Sans-I/O.
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { translateV1, removalsIn } from '../v1/translation-to-v2.ts';
@@ -22,17 +24,19 @@ import { groupBy } from '../v3/grant-tree.ts';
 export function translated(roster: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
   const all = [
     ...translateV1(roster).statements.filter((one) => !isRemoval(one)),
-    // The translation to v2 would combine all of an author's v1 removals of one device. Here each is translated
-    // separately, since a v3 removal of that author may list one of them as still valid, and not another.
+    // Translate v1 removals one at a time. Given several removals of one device by the same author, `removalsIn` would
+    // merge them into one statement. They must stay separate: if that author is later removed under v3, the statement
+    // that removes the author may list one of them as still valid, and omit another.
     ...roster.statements.flatMap((one) => removalsIn(roster.evaluatedGrants, [one])),
     ...statements,
   ];
   const byId = new Map(all.map((one) => [one.id, one]));
   const byGrant = groupBy(all, ({ statement }) => statement.place);
   /**
-   * Translates one id in a removal's `keeps`, the list of the removed device's statements that stay valid. In v3 a
-   * removal also ends the link keys that its target granted. So if the id is the grant of a link key, the statements
-   * that this key signed have to be listed, too.
+   * Translates to v3 one id from a removal's `keeps`, which lists the removed device's statements that stay valid. In
+   * v3, removing a device also ends the grants of the link keys in that device's invite links. So if the id is that of
+   * a link key's grant, the result also has the ids of the statements that the link key signed, to keep those valid as
+   * well.
    */
   const withDependents = (id: string): readonly string[] => {
     const one = byId.get(id);
@@ -61,15 +65,19 @@ function impliedAgreement(
 }
 
 /**
- * Translates an `add`. The grant of a link key names its invite link in the field `link`. v3 needs that field and the
- * decoder of v2 drops it, so it is read from the signed bytes again.
+ * Translates an `add` statement to group protocol v3. If the statement admits a link key, its field `link` identifies
+ * the invite link that contains the key. v3 needs that field, but the v2 decoder drops it, so it is read again from the
+ * statement's signed bytes.
  */
 function grantOf(add: SignedStatement<Add>): SignedStatement {
   const { link } = add.statement.isKey === true ? (bodyOf(add.signed) as { readonly link?: unknown }) : {};
   return { ...add, statement: { ...add.statement, reign: CREATION, ...(isBytes(link) && { link }) } };
 }
 
-/** Splits a removal into one for each grant: a v3 removal ends one grant, and needs the authority for that one. */
+/**
+ * Translates a removal of group protocol v1 or v2, which may end several grants, into one v3 removal for each grant. In
+ * v3 a removal ends a single grant, and whether its signer is allowed to end it is checked for that grant alone.
+ */
 function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): readonly SignedStatement<Removal>[] {
   const { place: grantId, count, device, upTo } = removal.statement;
   const [ends, ids] = [endsOf(removal), idsOf(removal)];

@@ -63,8 +63,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     }
     const isNews = this.#evaluate(v2, v3);
     const isV1News = this.#mergeV1(v1);
-    // The v1 statements may have brought the grants under which the v2 and v3 statements were signed, so evaluate
-    // again.
+    // A statement is valid only if its signer's grant is known. The new v1 statements may include the grants of devices
+    // that signed the v2 and v3 statements, so evaluate the v2 and v3 statements again.
     if (isV1News) this.#evaluate(v2, v3);
     if (isNews || isV1News) this.unused.clear();
     return isNews || isV1News;
@@ -89,8 +89,10 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Merges v1 statements. The rules of v1 evaluate them first, and drop for good those that a v1 removal invalidates.
-   * So statements that v3 would refuse are filtered out beforehand, or a refused removal could still take effect.
+   * Merges v1 statements into the log of a group that is now on v3. The rules of v1 evaluate them first, and a removal
+   * that those rules accept permanently discards the statements that it invalidates. If v3 refused that removal
+   * afterwards, the discarded statements could not be brought back. So statements that v3 would refuse are filtered out
+   * before the rules of v1 see them.
    * @returns whether anything changed
    */
   #mergeV1(given: readonly SignedV1Statement[]): boolean {
@@ -105,20 +107,27 @@ export class UpgradedMembershipLog extends V3MembershipLog {
       return roster;
     };
     const all = rosterOf([...lasting, ...news]);
-    // Under the rules of v1, a new grant can make an existing one stop counting, as when the group is at its size
-    // limit. So the new statements are refused if they would do that to a statement that a charter or a succession
-    // lists as valid (in `keeps`).
+    // Under the rules of group protocol v1, a new grant can invalidate an existing one, for example when the group is
+    // at its size limit. But a statement that a v3 charter or succession lists in its `keeps` must stay valid. So if
+    // the newly received v1 statements would invalidate such a statement, they are all refused.
     const roster = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rosterOf(lasting);
     this.#v1 = roster;
     return roster.statements.length !== before.length || before.some(({ id }) => !roster.has(id));
   }
 
-  /** Whether a v1 `add` or removal is invalidated by a removal of v2 or v3, or conflicts with the roles of v3. */
+  /**
+   * Whether a v1 `add` or removal must be ignored now that the group runs protocol v3. That is so if a v2 or v3
+   * statement has removed its author without listing it in `keeps`. A v1 removal is also ignored if it removes the
+   * owner or an admin without the authority to do so, or would invalidate a statement that a charter or succession
+   * lists as valid.
+   */
   #isOverruled({ id, by, statement }: SignedV1Statement): boolean {
     if (statement.type !== 'add' && statement.type !== 'remove') return false;
     const { grants, tree, authority, pinned } = this.roster.result;
     if (pinned.has(id)) return false;
-    // A statement of v1 names no grant, so it may count under any of its author's grants.
+    // A statement of v1 names only the device that signed it, and not the grant that authorises it, although a device
+    // that was admitted twice has two grants. So check each grant that the device got in v1: for each, find the
+    // removals that end it and do not list this statement in `keeps`.
     const cuts = grants
       .filter(({ device, add }) => device === by && this.#v1.evaluatedGrants.some((grant) => grant.add === add))
       .map(({ ends }) => ends.filter((end) => !end.statement.keeps.some((kept) => kept.startsWith(id))));
@@ -135,8 +144,9 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Whether this is a v1 profile by a reader or a non-member that has signed one before. A v1 profile says which person
-   * a device belongs to, so with a second one the device could escape a removal or a restriction of its person.
+   * Whether this statement is a profile of group protocol v1 from a device that has already signed a profile, and that
+   * is a reader or not a member. In v1, a profile says which person a device belongs to. With a second profile, the
+   * device could claim to belong to somebody else, and so escape the removal or the restriction of its person.
    */
   #isRewrite({ by, statement }: SignedV1Statement): boolean {
     const isBound = !this.isIn(by) || this.roles.roleOf(by) === 'reader';

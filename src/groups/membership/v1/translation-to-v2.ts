@@ -24,8 +24,10 @@ export function translateV1(roster: V1Roster): TranslatedV1 {
 }
 
 /**
- * Translates a v1 grant into a v2 `add` and, if the device belongs to its inviter's person, the `agree` that confirms
- * this. The grant's depth in the tree of inviters serves as the Lamport timestamp `count`, which v1 lacks.
+ * Translates a grant of group protocol v1 into a v2 `add` statement. If the admitted device and the device that
+ * admitted it belong to the same person, it also yields the `agree` statement by which the admitted device confirms
+ * this. A v2 statement needs a Lamport timestamp (`count`), which v1 lacks, so the number of admissions that lead from
+ * the group's creator to this device is used instead.
  */
 function* entryOf(
   { add: id, device, person, above }: V1Grant,

@@ -11,8 +11,8 @@ import { shortHash } from '../../keys/group-crypto.ts';
 export class V1MembershipLog extends V1Roster implements MembershipLog {
   readonly #our: PeerId;
   /**
-   * In group protocol v1 the group key is never stale: only a removal rotates it, and the removal names the new secret
-   * itself.
+   * Whether a former member may still have the current group key. That cannot happen in group protocol v1, where the
+   * statement that removes a member also rotates the key, by naming a new epoch secret. Nothing else rotates it in v1.
    */
   readonly isKeyStale = false;
   readonly suspended: readonly PeerId[] = [];
@@ -63,8 +63,9 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
   }
 
   /**
-   * Always false. A backup's spare key is recognised as a person's device that has signed no profile, but in v1 a
-   * device cannot belong to a person without signing one.
+   * Whether a member is only the spare key of a backup, which is never so in group protocol v1. Later versions
+   * recognise a spare key by two signs: it belongs to a person, and it has signed no profile statement. In v1 both
+   * cannot hold, because a device belongs to a person only once it has signed a profile.
    */
   isSpare(): boolean {
     return false;
@@ -124,8 +125,8 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
   }
 
   *revoke(): Iterable<V1Statement> {
-    // Yields nothing: group protocol v1 cannot revoke a grant that exists only in a backup file, since it drops a
-    // removal whose grant is not in the membership log.
+    // Yields nothing. The grant of an unused backup's spare key is only in the backup file, not in the membership log.
+    // Group protocol v1 cannot revoke it, because v1 drops a removal whose grant is not in that log.
   }
 
   *rotateKey(): Iterable<V1Statement> {
@@ -141,11 +142,13 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
 }
 
 /**
- * The statement by which this device publishes its person and name, if one is due.
- * @param type `profile` comes first, with the name reduced to the characters that release 8aa7245 accepts. `name`
- *   follows if the full name differs
- * @returns `undefined` if the membership log has this person and name already, or if this device has signed the same
- *   statement before. Another device may have signed another name since
+ * Builds a statement by which this device publishes which person it belongs to, or that person's display name.
+ * @param type the kind of statement to build. A `profile` statement is published first. It has the person's id, and the
+ *   display name reduced to the characters that release 8aa7245 accepts. If that changed the name, a `name` statement
+ *   follows with the full name
+ * @returns `undefined` if this device is not a member, or if the membership log already shows these values. Also
+ *   `undefined` if this device's last statement of this type had the same values, even if another of the person's
+ *   devices has published a different name since
  */
 function introduction(
   type: 'profile' | 'name',
@@ -158,8 +161,9 @@ function introduction(
   if (before?.isIn !== true) return undefined;
   const plain = v1NameOf(name, person.slice(0, 8));
   const last = roster.lastOf(our, type)?.statement;
-  // The newest statement wins, so its time must exceed that of all statements of this type by the person's devices,
-  // even if a clock was ahead then.
+  // Among the `profile` statements of one person's devices, the one with the latest timestamp decides the person's
+  // name, and likewise among their `name` statements. So the new statement's timestamp must exceed all earlier ones of
+  // its type, even those from a clock that ran fast.
   const at = Math.max(nowMs, roster.newestAt(before.person, type) + 1);
   if (type === 'name') return roster.nameOf(person) === name || last?.name === name ? undefined : { type, name, at };
   const isKnown = before.person === person && roster.plainNameOf(person) === plain;

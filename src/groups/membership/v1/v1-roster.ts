@@ -27,8 +27,8 @@ export type V1Statement =
     }
   | V1Removal
   /**
-   * A device states which person it belongs to, and that person's display name, reduced to the characters that release
-   * 8aa7245 accepts.
+   * Names the person to whom the signing device belongs, and gives that person's display name. The name is limited to
+   * the characters that nodes of group protocol v1 (release 8aa7245) accept.
    */
   | { readonly type: 'profile'; readonly person: PeerId; readonly name: string; readonly at: number }
   /**
@@ -66,7 +66,10 @@ export interface SignedV1Statement<S extends V1Statement = V1Statement> {
 /** The most devices in a group, and the most that one person may admit (our choice). */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
-/** The most grants in a group, and by one device, including grants that have ended (our choice). */
+/**
+ * The most grants that a group can have (`MAX_GRANTS`), and the most that one device can issue (`MAX_GRANTS_EACH`).
+ * Both limits include the grants of devices that have since been removed (our choice).
+ */
 const MAX_GRANTS: number = 4 * MAX_DEVICES;
 const MAX_GRANTS_EACH: number = 4 * MAX_ADMITTED;
 /** The most statements of unknown types that each device can have (our choice). The newest stay. */
@@ -175,8 +178,10 @@ export class V1Roster {
   }
 
   /**
-   * The person's name. The profile has it reduced to the characters that release 8aa7245 accepts. The full name, from
-   * the newest `name` statement, is returned if it matches that reduced one, and otherwise the reduced one.
+   * Returns the person's display name. Release 8aa7245 accepts only certain characters in names, so a name is published
+   * twice: simplified to those characters in the person's profile, and in full in a statement of type `name`. The
+   * newest full name is returned if simplifying it gives the name in the profile. Otherwise the name in the profile is
+   * returned.
    */
   nameOf(person: PeerId): string {
     const plain = this.plainNameOf(person);
@@ -325,8 +330,9 @@ function grantsIn(
         above: [grant, ...above],
         upTo: Infinity,
       };
-      // Evaluate a person's own devices before the people whom they admitted, since each of these devices can remove
-      // those people.
+      // Queue the grant of the inviter's own further device at the front, so that it is evaluated before the grants of
+      // other people whom the inviter admitted. Any of the inviter's devices may remove those people, and a remover's
+      // grant must be evaluated before the grant that it ends.
       if (isOwnDevice) line.unshift(below);
       else line.push(below);
     }
@@ -383,8 +389,10 @@ function endsOf(
 }
 
 /**
- * Whether a statement has the authority of `up`, the grant of a direct or indirect inviter of `grant`: its author is
- * the device of `up`, or another device of that person.
+ * Whether a statement was signed on behalf of an inviter. `grant` is a member's grant, and `up` is the grant of a
+ * device that invited that member, directly or through a chain of invites. The signer must be the inviting device
+ * itself or, if the inviter and the member are different people, any device of the inviter. If the signer has been
+ * removed since, its removal must list the statement in `keeps`.
  */
 function isFor(
   up: V1Grant,

@@ -21,7 +21,11 @@ import { StatementIndex } from './statement-index.ts';
 import { byAge, CREATION } from '../statement-types.ts';
 import type { SignedStatement } from '../statement-types.ts';
 
-/** The most grants that have not ended: in a group, and among those that one person has signed (our choice). */
+/**
+ * `MAX_DEVICES` is the most grants that a group may have at one time. `MAX_ADMITTED`, on the next line, is the most of
+ * those that may have been signed by the devices of any one person. Grants that a removal has ended count towards
+ * neither limit (our choice).
+ */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
 /** The most grants in a group, including those that have ended. */
@@ -105,10 +109,11 @@ function devicesOf(first: EvaluatedGrant, index: StatementIndex): readonly Evalu
 }
 
 /**
- * Lists the statements that may conflict when one person is evaluated, in order of priority: the removals by that
- * person's direct and indirect inviters, and then the statements of the person's devices, starting with the device that
- * was admitted first.
- * @param counted the counting statements of the people evaluated so far, who include those inviters
+ * In group protocol v2, the members are computed one person at a time, inviters first. This function lists the
+ * statements that may invalidate each other in one person's step, highest priority first. The list starts with the
+ * removals of that person's devices that were signed by the person's direct and indirect inviters. The statements that
+ * the person's own devices signed follow, starting with the device that was admitted first.
+ * @param counted the statements that were accepted in the earlier steps, including those of the inviters
  */
 function claimsOf(
   devices: readonly EvaluatedGrant[],
@@ -149,8 +154,9 @@ function claimsOf(
 }
 
 /**
- * Orders one device's statements by their priority in conflicts: removals first, the newest leading. Only its newest
- * removal of a device counts, so that one must also win when removals exclude each other in a cycle.
+ * Orders one device's statements by their priority in conflicts: its removals from newest to oldest, then all other
+ * statements. If it has removed the same device several times, only the newest of those removals counts. So the newest
+ * must also have the highest priority when conflicts form a cycle, as when two devices remove each other.
  */
 function removalsFirst(statements: readonly SignedStatement[]): readonly SignedStatement[] {
   const isRemoval = ({ statement }: SignedStatement): boolean => statement.type === 'remove';

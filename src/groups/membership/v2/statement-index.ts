@@ -56,8 +56,9 @@ export class StatementIndex {
   }
 
   /**
-   * The statements signed under a grant, up to the fixed number that counts of each statement type. If another device
-   * has removed this grant, the statements in that removal's `keeps` list come first.
+   * The statements that a device signed on the authority of one of its grants, oldest first. Each grant has a fixed
+   * quota for each statement type, and statements beyond the quota are left out. If another device has removed the
+   * grant, the statements that the removal preserves (its `keeps` list) are the first to fill the quota.
    */
   at(grantId: string, device: PeerId): readonly SignedStatement[] {
     return once(this.#found, grantId, () => this.#at(grantId, device));
@@ -93,7 +94,10 @@ export class StatementIndex {
     return statement?.type === 'add' ? statement : undefined;
   }
 
-  /** The id of the first grant of the person who holds this grant. */
+  /**
+   * Identifies the person whose device holds the given grant. A person is identified by the id of the grant that
+   * admitted their first device to the group.
+   */
   #personAt(grantId: string): string {
     let first = grantId;
     for (let add = this.#all.get(first); add !== undefined && this.isOwn(add); add = this.#all.get(first))

@@ -18,7 +18,8 @@ const MAX_KEPT: number = 4 * MAX_PER_GRANT;
 /** The most grants of one device that a removal can end. */
 const MAX_ENDS = 64;
 /**
- * The maximum size of a signed statement in bytes: for known types, which can have long lists, and for unknown types.
+ * The maximum sizes of a signed statement, in bytes. `MAX_BYTES` is for the statement types that this release knows,
+ * some of which contain long lists. `MAX_UNKNOWN_BYTES` is for all other types.
  */
 const MAX_BYTES: number = 32 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;
@@ -30,9 +31,10 @@ const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
 const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === BOX_KEY_BYTES));
 
-// The optional fields `knew` and `out` only affect who gets the group key. A malformed value in them is ignored, and
-// does not invalidate the statement: releases that do not know these fields accept the statement anyway, and all
-// releases must agree on the members.
+// Two optional fields describe the removals that a statement's author knew of: `knew` in an `add`, and `out` in a
+// `secret`. They only affect who gets the group key. A malformed value in either is ignored, and does not invalidate
+// the statement: releases that do not know these fields accept the statement anyway, and all releases must agree on the
+// members.
 const known = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('add'),

@@ -37,8 +37,8 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   isSpare(device: PeerId): boolean {
-    // A backup's spare key is recognised by having no profile. A device with only a v1 profile is a real device that
-    // has yet to update.
+    // The v2 roster takes a member for a backup's spare key if it has published no v2 profile statement. That also
+    // matches a real device that still runs group protocol v1, so exclude any device that has published a v1 profile.
     return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 
@@ -133,7 +133,8 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     if (!this.isIn(our) || this.suspended.includes(our)) return;
     yield* this.ownStatements(profile, boxKey);
     for (const device of this.roster.toConfirm(our)) yield this.#removal(device, this.members.get(device)?.upTo ?? 0);
-    // The last removal of this device's quota is reserved for leaving.
+    // A device may sign only a limited number of removals under one grant. Leave one unused, because this device needs
+    // it to remove itself when it leaves the group.
     for (const device of this.roster.orphans(our)) if (this.removalsLeft > 1) yield this.#removal(device, 0);
     for (const removal of this.roster.repeated(our)) if (this.removalsLeft > 1) yield removal;
   }

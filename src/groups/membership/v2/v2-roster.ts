@@ -12,9 +12,10 @@ import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
 import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';
 
 /**
- * When another device leaves, this one may automatically sign a removal of it, which makes its goodbye final. It does
- * so only while its quota has more than this many removals left. The rest are reserved for removals that its user asks
- * for (our choice).
+ * The number of removals that a device reserves for those that its user asks for (our choice). In v2, a device can sign
+ * only `MAX_PER_GRANT` removals under one grant. It may also sign one automatically when another device leaves, so that
+ * the departed device cannot get back in by overriding its own goodbye. It does that only while it has more than this
+ * many removals left.
  */
 const RESERVED_REMOVALS: number = MAX_PER_GRANT / 2;
 
@@ -47,7 +48,10 @@ export class V2Roster extends BaseRoster {
     return this.statements.filter((one) => !earlier.has(one));
   }
 
-  /** The hashes of the current epoch secrets, sorted. They include those of v1 until a `secret` replaces them. */
+  /**
+   * The hashes of the current epoch secrets, sorted. In a group that was upgraded from protocol v1, they include each
+   * secret from v1 until a key rotation (a statement of type `secret`) lists that secret as replaced.
+   */
   override get secrets(): readonly string[] {
     const replaced = new Set(this.counted<NewSecret>('secret').flatMap(({ statement }) => statement.replaces));
     const earlier = this.#v1.secrets.filter((hash) => !replaced.has(hash));
@@ -81,7 +85,10 @@ export class V2Roster extends BaseRoster {
     return grant !== undefined && this.#left(grant, 'add') > 0 && hasRoom(this.state.grants, grant);
   }
 
-  /** How many more removals the quota of the device `by` allows. */
+  /**
+   * How many more removals the device `by` may sign. A device may sign at most {@link MAX_PER_GRANT} of them under one
+   * grant.
+   */
   removalsLeft(by: PeerId): number {
     const grant = this.signingGrantOf(by);
     return grant === undefined ? 0 : this.#left(grant, 'remove');
@@ -122,24 +129,27 @@ export class V2Roster extends BaseRoster {
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
-    // Of several removals of one device by one author, only the newest counts. If this device is leaving, its goodbye
-    // lists its older removals as valid, too. A member may get the goodbye without the newest removal, and an older one
-    // must then still count.
+    // Of several removals of one device by one author, only the newest counts. When a device leaves by removing itself,
+    // it must still list all the removals that it has signed as staying valid, including the superseded ones. A member
+    // may receive the self-removal without the newest of those removals, and an older one must then still count.
     const replaced = this.statements.filter(({ statement }) => by === device && statement.type === 'remove');
     const keeps = [...this.state.counted.values(), ...replaced]
       .filter((one) => one.by === device && !unused.has(one.id))
       .filter(({ statement }) => statement.type !== 'remove' || statement.device !== by)
       .map(({ id }) => id);
-    // An earlier removal of the device may list statements as valid that have not arrived here. The new one lists them,
-    // too.
+    // A removal lists, in `keeps`, the statements of the removed device that stay valid. Earlier removals of this
+    // device may list statements that this node has not received yet. Copy their ids into the new removal, so that they
+    // stay valid.
     const known = this.endsOf(device).flatMap(({ statement }) => (statement.type === 'remove' ? statement.keeps : []));
     const more = [...unseen, ...known].filter((id) => !this.has(id));
     return { type: 'remove', ...this.origin(by), device, ends, keeps: [...new Set([...keeps, ...more])], upTo };
   }
 
   /**
-   * Drafts the removal of a grant that exists only in a backup file, and is not in the membership log. The grant's
-   * device is unknown, so the grant's id, repeated, fills the field `device`.
+   * Builds an unsigned removal that revokes a backup, by ending the grant of the backup's spare key. That grant exists
+   * only in the backup file, and is not in the membership log. A removal in group protocol v2 must name a device, but
+   * the grant's holder is unknown here. So the field `device` gets a placeholder: the grant's id written twice, which
+   * has the length of a peer id.
    */
   revocation(by: PeerId, grant: string): Removal {
     return {
@@ -153,8 +163,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Drafts a new removal for each that has lost its effect, as when its author was removed concurrently, provided that
-   * the device `by` has the authority.
+   * Drafts new removals for devices that were removed but are members again, as when the author of the removal was
+   * concurrently removed too. Returns only the removals that the device `by` has the authority to sign.
    */
   repeated(by: PeerId): readonly Removal[] {
     const our = this.signingGrantOf(by);
@@ -165,7 +175,8 @@ export class V2Roster extends BaseRoster {
       const ended = this.state.grants.filter((one) => one.device === device && one.ends.length > 0);
       const ends = [grant, ...ended].map(({ add }) => add);
       const removal = { type: 'remove' as const, ...this.origin(by), device, ends, keeps, upTo };
-      // A removal that would not count would be signed again at every tick, until the quota is used up.
+      // Return the drafted removal only if a trial evaluation shows that it would count. Otherwise this device would
+      // sign it again at every tick, until it reached the limit on the removals that one device may sign.
       return isAbove && this.#after(by, removal).state.counted.has('trial') ? [removal] : [];
     });
   }
@@ -175,13 +186,15 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Drafts a `secret` statement that replaces all others, also those whose epoch secret this device lacks. So a member
-   * who withholds a secret stalls nobody.
+   * Drafts a key rotation: a `secret` statement that announces a new epoch secret in place of all earlier ones,
+   * including those that this device never received. So a member who announces a secret and then withholds it cannot
+   * keep the others from getting a usable group key.
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
-    // A key rotation lists the earlier `secret` statements that it replaces, and that list is cut off at a limit. So
-    // the statements of the current secrets come before those that an earlier rotation has replaced already.
+    // The new `secret` statement lists the earlier ones that it replaces, but at most `MAX_REPLACED` of them. So `ids`
+    // starts with the statements whose secrets still go into the group key. If the list is too long, it then first
+    // loses the statements that an earlier key rotation has already replaced.
     const replaces = [...new Set([...this.#v1.secrets, ...ids])].slice(0, MAX_REPLACED);
     const grant = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
     const out = this.access.outFor(grant);
@@ -194,10 +207,10 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * A grant under which the device can still sign a key rotation (a `secret` statement) that counts. Only the newest
-   * few rotations under each grant count, so a new one normally takes the place of the oldest. But rotations that a
-   * removal of the device lists as still valid keep their place in that quota, even if that removal does not count, and
-   * they can fill it.
+   * Finds a grant of the device that has quota left for a key rotation (a `secret` statement). Only a few rotations per
+   * grant count, and a new one normally displaces the oldest. But if another device has signed a removal of this grant,
+   * the rotations in that removal's `keeps` list are never displaced, even if the membership rules reject the removal.
+   * Such rotations can use up the grant's whole quota.
    */
   #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
     const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {
@@ -214,9 +227,10 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * The departed devices that `by` should remove once more, with a removal of its own. They are out only by their own
-   * goodbye, or by a removal from a device of their person that was admitted after them. So they could still get back
-   * in, by signing a statement that overrides that goodbye or removal.
+   * Lists the former member devices for which the device `by` should sign an additional removal, to make their
+   * departure final. So far, each of them has only removed itself, or was removed by a device of the same person that
+   * was admitted later than it was. Under the rules of v2, the former member could override either kind of removal with
+   * a statement of its own, and so get back into the group.
    */
   toConfirm(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);

@@ -18,9 +18,10 @@ type Draft =
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
 
 /**
- * Completes a draft charter or succession with the given admins and invite policy. So that the new roles are not
- * retroactive, it lists in `keeps` the statements that must go on counting, and in `voids` those that must not begin to
- * count.
+ * Completes a draft charter or succession with the given admins and invite policy. A change of roles must not apply
+ * retroactively. So the result's `keeps` field lists the earlier statements that are valid now and that the new roles
+ * would invalidate. Its `voids` field lists those that are invalid now and must stay so, even if the new roles would
+ * permit them.
  */
 export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
   const { tree, counted, authority } = state;
@@ -41,8 +42,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
   if (draft.type === 'succession') {
     keepLine(author);
-    // A device that was offline learns the new owner by accepting each succession in order. So the new succession lists
-    // the earlier ones as still valid.
+    // A device that was offline during several changes of owner learns the current owner by accepting each succession
+    // in order. So the earlier successions must stay valid, and the new one lists them in its `keeps`.
     for (const one of counted.values()) if (one.statement.type === 'succession' && state.pinned.has(one.id)) keep(one);
   }
   const voids = new Set([

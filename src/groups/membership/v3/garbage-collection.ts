@@ -39,15 +39,17 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
     return found;
   };
   const adds = own.filter(({ statement }) => statement.type === 'add');
-  // Once somebody who joined by an invite link is removed, members refuse that link's unused link keys. They need the
-  // grants of its used keys to see who joined by it. So those grants are exempt from garbage collection while the link
-  // has unused keys.
+  // An invite link has one link key for each device that it can admit. If a device that joined by the link is removed,
+  // members stop accepting the link's unused keys. To know which devices joined by the link, members need the grants of
+  // the keys that were used. So none of a link's grants is garbage-collected while the link still has an unused key.
   const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
     .filter((add) => below(add).every((one) => !state.isOpen(one)));
-  // The removal of a lost device is retained like an author's grant. It is all that keeps the device out if its person
-  // returns with an outdated list of devices.
+  // Garbage collection retains some ended grants, so that the messages written under them still count. It treats the
+  // grant of a lost device (one removed by another device of the same person) in the same way. That person may leave
+  // the group and rejoin with an outdated list of devices, and then only the record of that removal keeps the lost
+  // device out.
   const isLost = ({ id }: GrantNode): boolean =>
     state.grants.some((one) => one.add === id && !one.isKey && isSingledOut(state, one));
   const isWorthKeeping = (one: GrantNode): boolean =>
@@ -55,10 +57,10 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const authors = gone.filter((add) => below(add).some(isWorthKeeping));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
-  // A restriction, which makes a person a reader, lists that person's `add` statements that stay valid. The removals
-  // that ended those grants are never garbage-collected. Otherwise, if the reader later made its `forget` statement
-  // stop counting, the listed `add` statements would count again, but not the removals. That would readmit removed
-  // devices.
+  // A restriction, which makes a person a reader, lists those of that person's `add` statements that stay valid. Never
+  // garbage-collect the removal of a device that such an `add` admitted. Otherwise a reader could readmit the device by
+  // invalidating the `forget` statement that dropped both the `add` and the removal: the `add` would count again, since
+  // the restriction lists it, but the removal would not.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
   );
@@ -76,8 +78,9 @@ function linksOf({ statement }: SignedStatement): readonly string[] {
 }
 
 /**
- * Whether a removal, a restriction or the release from a restriction has no effect any more, so that garbage collection
- * can drop it.
+ * Whether a statement has no effect any more, so that garbage collection can drop it. This applies to three types: the
+ * removal of a device, a restriction (which makes a member a reader), and a `release` (which makes a reader a member
+ * again).
  */
 function isSpent(state: V3State, { id, statement }: SignedStatement): boolean {
   const { tree } = state;

@@ -25,7 +25,10 @@ export class GrantNode {
   /** The statements that this grant's device signed under this grant, the oldest first. */
   readonly statements: readonly SignedStatement[];
 
-  /** @param named the statements that name this grant as their `place`, by any author */
+  /**
+   * @param named all statements that claim to be signed under this grant, whoever signed them. Those that `device` did
+   *   not sign are ignored
+   */
   constructor(device: PeerId, named: readonly SignedStatement[], add?: SignedStatement<Add>, parent?: GrantNode) {
     const { isOwn = false, isKey = false, count = 0 } = add?.statement ?? {};
     [this.id, this.device, this.add, this.parent] = [add?.id ?? CREATION, device, add, parent];
@@ -47,17 +50,28 @@ export class GrantNode {
 }
 
 export class GrantTree {
-  /** All grants by id. A parent comes before its children. */
+  /**
+   * All grants by id. Each grant comes after its parent, which is the grant of the device or key that signed its `add`
+   * statement.
+   */
   readonly grants: ReadonlyMap<string, GrantNode>;
-  /** The statements whose author holds the grant that they name as their `place`, by id. All others are ignored. */
+  /**
+   * The statements by id. Each statement has a field `place`, the id of the grant under which it claims to be signed. A
+   * statement is left out unless that grant is in this tree and belongs to the device that signed the statement.
+   */
   readonly statements: ReadonlyMap<string, SignedStatement>;
   /**
-   * The grants of each person: the first one, and then the others from the oldest `add` on. People are sorted by their
-   * depth in the tree and then by id, which is the order of evaluation for all but the owner and the admins.
+   * Maps each person's first grant to all grants of that person: the first one, and then the others, oldest first.
+   * People are sorted by the length of the chain of invitations from the group's creator to them, and then by the id of
+   * their first grant. The roster is computed by applying each person's statements in this order, except that the owner
+   * and the admins go first.
    */
   readonly people: ReadonlyMap<GrantNode, readonly GrantNode[]>;
   readonly #ofDevice: ReadonlyMap<PeerId, readonly GrantNode[]>;
-  /** The link keys that were granted under each grant. */
+  /**
+   * The grants of link keys (the signing keys in invite links), indexed by their parent in the tree: the grant of the
+   * device that signed the link key's `add` statement.
+   */
   readonly #keys: ReadonlyMap<GrantNode | undefined, readonly GrantNode[]>;
   readonly #claimed: ReadonlyMap<GrantNode, readonly GrantNode[]>;
 
@@ -93,8 +107,8 @@ export class GrantTree {
   }
 
   /**
-   * The grants that a removal would end. The link keys granted under them end, too, since the removed device knows
-   * their private keys.
+   * The grants that a removal would end. They include the grants of the link keys that a removed device created for its
+   * invite links, since that device knows their private keys.
    */
   targetsOf({ ends, last }: Pick<Removal, 'ends' | 'last'>): readonly GrantNode[] {
     const named = this.grants.get(ends[0]!);
@@ -103,8 +117,9 @@ export class GrantTree {
   }
 
   /**
-   * The statements that a charter or a succession forces to count ("pins") by listing their ids. A listed statement
-   * qualifies only if the grant that it was signed under, and all ancestors of that grant, are listed, too.
+   * Returns the statements that are pinned by `ids`, the list of statement ids from a charter or a succession. A pinned
+   * statement is forced to count. To be pinned, a statement must be listed, and so must the `add` that admitted its
+   * author, the `add` that admitted the author of that one, and so on back to the group's creator.
    */
   pinnedBy(ids: Iterable<string>): readonly SignedStatement[] {
     const listed = new Set(ids);

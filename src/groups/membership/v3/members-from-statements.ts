@@ -1,8 +1,10 @@
 /**
  * Evaluates the statements of a group under protocol v3 (docs/protocol/membership.md, "Evaluation" and "The result").
  *
- * People are evaluated one at a time, each in a "turn": the owner, the admins, and then everybody from the creator
- * downwards. Nobody has authority over an earlier turn, so a turn never changes what was decided before it. Sans-I/O.
+ * It decides which statements count for one person at a time, in a step that the specification and this file call a
+ * "turn". The owner comes first, then the admins, and then everybody else in order of admission depth: the group's
+ * creator, the people whom the creator admitted, the people whom those admitted, and so on. Nobody has authority over a
+ * person who comes earlier in this order, so a later step never changes an earlier decision. Sans-I/O.
  */
 import type { MemberRole } from '../membership-log.ts';
 import { lastOf } from '../membership-state.ts';
@@ -29,8 +31,10 @@ const MAX_IDLE = 1_024;
 const MAX_IDLE_BYTES: number = 2 ** 20;
 
 /**
- * The statements that a succession pins: its `keeps` make them count regardless of roles, removals and quotas.
- * `undefined` if the succession is invalid.
+ * The statements that a succession forces to count ("pins") by listing their ids in `keeps`, and the succession itself.
+ * They count regardless of their authors' roles, of removals, and of the limits on how many statements a device may
+ * sign.
+ * @returns `undefined` if the succession is invalid
  */
 export function pinsOf(tree: GrantTree, signed: SignedStatement | undefined): readonly SignedStatement[] | undefined {
   if (signed?.statement.type !== 'succession') return undefined;
@@ -107,8 +111,8 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * The ranges of sequence numbers in which the grant's device wrote as a reader: one for each restriction of its
-   * person.
+   * The ranges of sequence numbers of the messages that the grant's device wrote while its user had the read-only
+   * reader role. There is one range for each statement that made that user a reader.
    */
   coveredOf({ claimant, device }: GrantNode): readonly (readonly [after: number, upTo: number])[] {
     return (this.#restrictions.get(claimant.id) ?? []).map(({ id, statement }) => {
@@ -118,8 +122,9 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * Whether the message with this sequence number, by the grant's device, counts under this grant: the grant counts, no
-   * removal has cut the message off, and the device did not write it as a reader.
+   * Whether the message with this sequence number, by the grant's device, counts under this grant. The grant must
+   * count, and the device must not have written the message as a reader. If the grant was removed, each removal states
+   * the last sequence number that stays valid, and the message's number must not be higher.
    */
   admits(grant: GrantNode, number: number): boolean {
     if (!this.exists(grant) || grant.isKey) return false;
@@ -239,9 +244,10 @@ export class V3State implements MembershipState {
 
   #listProposals(): readonly SignedStatement<Succession>[] {
     const { tree, counted, pinned, voids } = this;
-    // A succession is offered to the user as a proposal if it counts, or if a member's profile names it. The second
-    // case arises when the device that signed the succession was removed concurrently: the succession stops counting,
-    // but some members have already accepted the new owner.
+    // Collect the successions (statements that name a new owner) to offer to the user for acceptance. A succession
+    // qualifies if the membership rules accept it, or if a member's profile shows that the member has accepted its new
+    // owner. The second condition covers a succession whose signer was removed concurrently: the rules then reject the
+    // succession, although some members have already accepted the new owner.
     const backed = [...counted.values()].flatMap((one) => {
       const { id, statement } = one;
       const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;
@@ -260,7 +266,8 @@ export class V3State implements MembershipState {
       for (const kept of [id, ...statement.keeps]) this.#discarded.delete(kept);
     const stored = new Map<string, SignedStatement>();
     let [idle, bytes] = [0, 0];
-    // In this order, a receiver gets each statement after the `add` of the grant that it was signed under.
+    // Iterate grant by grant, so that each statement is listed after the `add` statement that admitted its author.
+    // Peers then receive the statements in that order.
     for (const { add, statements } of this.tree.grants.values())
       for (const one of add === undefined || stored.has(add.id) ? statements : []) {
         if (!this.counted.has(one.id)) {

@@ -16,7 +16,8 @@ import type { GrantNode, GrantTree } from './grant-tree.ts';
 export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
   const hasLeft = (grant: GrantNode): boolean =>
     grant.statements.filter(isRemoval).some(({ statement }) => tree.targetsOf(statement).includes(grant));
-  // A device that has left and is admitted again follows the reign of its new inviter.
+  // Ignore the grants that the device gave up by leaving, unless it has no others. So a device that has left and is
+  // admitted again recognises the same group owner as its new inviter.
   const all = tree.grantsOf(device);
   const grants = all.every(hasLeft) ? all : all.filter((grant) => !hasLeft(grant));
   const profile = grants.flatMap(({ statements }) =>

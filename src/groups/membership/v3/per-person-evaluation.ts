@@ -18,9 +18,10 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
-  // If a device signs more successions than this quota, the oldest count, since a device that was offline has to accept
-  // them in order. Successions that led to the current owner use no quota, since the current succession lists them as
-  // valid.
+  // A succession is the statement that names the group's next owner. If a device signs more of them than this quota,
+  // the oldest ones stay valid, since a device that was offline learns the current owner by accepting the successions
+  // in order. Those that led to the current owner are exempt from the quota, since the succession that named this owner
+  // lists them in its `keeps`.
   succession: 16,
   agree: -1,
   forget: -1,
@@ -35,8 +36,9 @@ export function isRemoval(signed: SignedStatement): signed is SignedStatement<Re
 }
 
 /**
- * The kind of quota in {@link QUOTAS} that a statement uses: its type, except that claims and goodbyes are counted
- * apart from other `add` statements and removals.
+ * {@link QUOTAS} limits how many statements of each kind a device may sign under one grant. This returns a statement's
+ * kind for that purpose. It is the statement's type, with two exceptions that have limits of their own: an `add` that
+ * admits the author's own device is a `claim`, and a `remove` by which the author removes itself is a `goodbye`.
  */
 export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
   const { statement } = signed;
@@ -46,9 +48,10 @@ export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
 }
 
 /**
- * Resolves the conflicts between the statements of one person's devices, such as mutual removals.
- * @param candidates by grant, with the person's first grant first. Those of one grant are sorted by age
- * @returns the ids of the candidates that survive the conflicts
+ * Resolves the conflicts between the statements of one person's devices, as when two of them remove each other.
+ * @param candidates the statements to decide on, keyed by the id of the grant that admitted their signer. The grant
+ *   that first admitted the person comes first, and each list is sorted by Lamport timestamp
+ * @returns the ids of the statements that survive the conflicts
  */
 export function standingOf(
   tree: GrantTree,
@@ -77,19 +80,21 @@ export function standingOf(
 }
 
 /**
- * Picks the statement that wins when statements invalidate each other in a cycle, as mutual removals do. It is the
- * first one in a cycle that no undecided statement outside that cycle affects (a source among the strongly connected
- * components). A statement that merely depends on a cycle's outcome is never picked, or a device that took no part in
- * the mutual removals would decide them.
+ * Picks the statement that wins when statements invalidate each other in a cycle, as when two devices remove each
+ * other. `undecided` holds the statements whose validity is still open. They form a graph, with an edge from each to
+ * those that it invalidates or that depend on it. The winner is the first statement, in the order of `undecided`, of a
+ * strongly connected component that has no incoming edge. So a statement that merely depends on a cycle's outcome is
+ * never picked, which would let an uninvolved device decide the conflict.
  */
 function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);
   const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
   let root = undecided[0]!;
-  // Find a cycle of conflicting statements that no statement outside it affects. The statements form a graph, with an
-  // edge from each to those that it invalidates or that depend on it. Start a search from each statement that no search
-  // has reached yet, and take the root of the last search. No earlier search reached that root, so any statement with a
-  // path to it was reached from it, and is in one cycle with it.
+  // Treat the undecided statements as a directed graph, with an edge from each statement to those that it invalidates
+  // or that depend on it. The goal is a statement in a strongly connected component that has no incoming edges. Run a
+  // breadth-first search from each statement that no earlier search has visited. The statement S at which the last
+  // search starts is in such a component: a statement with a path to S cannot have been visited by an earlier search,
+  // or S would have been, too. So it was visited from S, and lies on a cycle with S.
   for (root of unreached.values()) {
     const reached = [root];
     const reach = (id: string): void => {
@@ -115,9 +120,10 @@ export function isForgettable(tree: GrantTree, { statement }: SignedStatement): 
 }
 
 /**
- * Filters one grant's statements by its newest `forget` (garbage collection), and by the quota of each kind.
- * @param standing the statements of one grant that survived the conflicts between its person's devices, the oldest
- *   first
+ * Filters the statements signed under one grant. It drops those that the newest `forget` statement among them has
+ * garbage-collected, and then those that exceed the limit on the number of statements of each kind (`QUOTAS`).
+ * @param standing the grant's statements, the oldest first, without those that were invalidated when conflicts between
+ *   one person's devices, such as mutual removals, were resolved
  * @returns the statements that remain
  */
 export function retainedOf(tree: GrantTree, standing: readonly SignedStatement[]): ReadonlySet<SignedStatement> {

@@ -1,7 +1,7 @@
 /**
- * The statements by which this device changes the roles of a group under protocol v3. The caller must sign each
- * statement and merge it into the membership log before it takes the next. A page loads this file with the first such
- * change.
+ * Drafts the statements by which this device changes people's roles in a group under protocol v3. The methods yield
+ * their drafts one at a time, and the caller must sign each draft and merge it into the membership log before it asks
+ * for the next. In a browser, this file is loaded on demand, at the first change of a role.
  */
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -57,15 +57,17 @@ export class RoleStatements {
    */
   *setRole(devices: readonly PeerId[], role: MemberRole, lastOf: LastOf): Iterable<object> {
     const people = this.#roles.peopleOf(devices).map(({ id }) => id);
-    // Lift the person's restrictions before any other change, even for the owner: a reader who has taken the group over
-    // is the owner, and still restricted.
+    // Unless the new role is `reader`, first lift any restrictions (the statements that make this person a reader).
+    // This applies even if the person is the owner: a reader can become the owner by taking over from a lost owner, and
+    // the takeover does not lift the restrictions.
     if (role !== 'reader') yield* this.#roles.release(devices, lastOf);
     for (const statement of this.#setRole(people, role, lastOf)) yield bodyFor(statement);
   }
 
   /**
-   * Drafts the succession, charter or restrictions that give `people` a role. It takes grant ids, and not `GrantNode`s,
-   * since each merged statement rebuilds the grant tree.
+   * Drafts the succession, charter or restrictions that give `people` a role.
+   * @param people the id of the grant that identifies each person. Ids are passed because the objects that represent
+   *   grants are rebuilt whenever a statement is added to the membership log, which can happen between two yields
    */
   *#setRole(people: readonly string[], role: MemberRole, lastOf: LastOf): Iterable<Statement> {
     if (people.includes(this.#terms.owner.id)) return;

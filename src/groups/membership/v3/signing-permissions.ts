@@ -28,7 +28,10 @@ export class SigningPermissions {
     [this.terms, this.#tree, this.#restrictionsOf] = [terms, tree, restrictionsOf];
   }
 
-  /** The rights that the same grants would give with another owner, other admins or another invite policy. */
+  /**
+   * Returns the permissions to sign statements that the same members would have if the group had the owner, the admins
+   * and the rule on who may invite that are given in `terms`.
+   */
   under(terms: RoleTerms): SigningPermissions {
     return new SigningPermissions(this.#tree, terms, this.#restrictionsOf);
   }
@@ -83,8 +86,9 @@ export class SigningPermissions {
 
   #allowsRemoval({ ends }: Removal, person: GrantNode): boolean {
     const named = this.#tree.grants.get(ends[0]!);
-    // Allow the removal of an unknown grant: a backup's grant is unknown until somebody restores the backup. The
-    // author's authority is checked then.
+    // Allow a removal that names a grant which is not in the membership log. It may revoke a backup, whose grant enters
+    // the log only when somebody restores that backup. Once the grant is in the log, the removal is evaluated again,
+    // which checks that its author may end that grant.
     return named === undefined || this.mayEnd(person, named);
   }
 }

@@ -31,8 +31,9 @@ const grant = z.pipe(
 );
 const number = z.int().check(z.minimum(0));
 const ids = z.array(id);
-// A person's name may have only visible characters. That set changes with the Unicode version, so it must not decide
-// whether a statement counts. An invalid name becomes `?` instead.
+// A person's name may have only visible characters. But which characters are visible depends on the runtime's Unicode
+// version, so members could disagree about a statement if they rejected it for its name. The statement is therefore
+// accepted, and an invalid name is replaced with `?`.
 const name = z.pipe(
   z.string().check(z.refine((text) => encoder.encode(text).length <= MAX_NAME_BYTES)),
   z.transform((text) => (isPersonName(text) ? text : '?')),
@@ -102,8 +103,10 @@ function statementIn(body: unknown, length: number): Statement | undefined {
   }
   const read = known.safeParse(body).data;
   if (read?.type !== 'remove' && read?.type !== 'expel') return read;
-  // On the wire, `expel` removes all devices of a person. The code that v2 and v3 share knows only the type `remove`,
-  // so an `expel` becomes a `remove` whose field `last` has each device's last message that counts.
+  // Protocol v3 has two statement types for removals on the wire: `remove` for one device, and `expel` for all devices
+  // of a person. The membership code that v2 and v3 share knows only `remove`. So an `expel` is decoded as a `remove`
+  // with the extra field `last`, which gives, for each removed device, the sequence number of its last message that
+  // stays valid.
   const { grant: target, last: upTo, ...rest } = read;
   return {
     ...rest,

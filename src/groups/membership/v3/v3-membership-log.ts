@@ -9,7 +9,10 @@ import { V3Roster } from './v3-roster.ts';
 import { V3RoleView } from './v3-role-view.ts';
 import { bodyFor, decodeV3Statement } from './statement-wire.ts';
 
-/** The largest statement that fits a sealed box beside a secret, in bytes. */
+/**
+ * The size in bytes of the largest statement that still fits in a sealed box together with an epoch secret. Statements
+ * are sent along so that the receiver can check that the secret is valid.
+ */
 const MAX_BOXED_STATEMENT_BYTES = 3_900;
 
 export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements MembershipLog {
@@ -41,10 +44,13 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   }
 
   /**
-   * The statements that a non-member may get. In v3 they include those that name the owner and the admins, without
-   * which the peer cannot judge a grant or a removal. They also include this device's profile, which names the owner
-   * that this device recognises. If the peer recognises a different owner, it then shows its user this device's owner
-   * as a proposal. Without that, the peer would never learn why it gets no data.
+   * The statements that may be sent to a peer who is not a member: those that prove that it was removed, or else that
+   * this device is a member. In v3 they include the statements that name the owner and the admins, which the peer needs
+   * to check whether a grant or a removal is valid.
+   *
+   * After a change of owner they also include this device's profile, which says whom this device accepts as the owner.
+   * A peer that accepts a different owner can then ask its user whether to switch. Without the profile, that peer would
+   * never learn why this device sends it none of the group's data.
    */
   override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
     const { termsProof, forgetProof, reign = CREATION } = this.roster;
@@ -109,8 +115,9 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   }
 
   /**
-   * Yields statements until there is no next one, or until one does not count: `next` would draft that statement again
-   * for ever.
+   * Calls `next` repeatedly, and yields each unsigned statement that it returns, for the caller to sign and add to the
+   * membership log. Stops when `next` returns `undefined`, or when the membership rules reject the statement just
+   * added. A rejected statement changes nothing, so `next` would return it again for ever.
    */
   *#each(next: () => Statement | undefined): Iterable<object> {
     for (let statement = next(); statement !== undefined; statement = next()) {

@@ -76,8 +76,9 @@ export class V3RoleView implements Roles {
   }
 
   /**
-   * The people who have these devices. A grant that claims a device for a person, and that the device has not
-   * confirmed, is considered only if the device has no other grant.
+   * Returns the people to whom these devices belong, each represented by that person's first grant. If a person has
+   * claimed a device as their own, and the device has not confirmed that with an `agree` statement, the claim is
+   * considered only if the device has no other grant.
    */
   peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
     const grants = devices.flatMap((device) => {

@@ -24,28 +24,33 @@ import { kindOf, QUOTAS } from './per-person-evaluation.ts';
  */
 const MAX_OPEN = 256;
 /**
- * When another device leaves, this one may automatically sign a removal of it, which makes its goodbye final. It does
- * so only while its quota has more than this many removals left. The rest are reserved for removals that its user asks
- * for.
+ * The number of removals that this device reserves for those that its user asks for, out of the limited number that a
+ * device may sign. This device also signs removals automatically, of devices that have left by a goodbye, because such
+ * a device could otherwise cancel its goodbye with further statements. It stops doing so once it has only this many
+ * removals left.
  */
 const RESERVED_REMOVALS: number = MAX_OPEN;
 /**
- * A new statement gets a Lamport timestamp (`count`) above those of all devices of the same person, but timestamps of
- * the other devices are ignored from this bound on. Without the bound, a stolen device could sign the highest possible
- * timestamp, and the person's other devices could no longer sign its removal.
+ * A new statement gets a Lamport timestamp (its field `count`) above those of the statements that the same person has
+ * signed on any device. Timestamps from the person's other devices are ignored if they are at or above this limit.
+ * Otherwise, a stolen device could sign a statement with the highest possible timestamp, and the person's remaining
+ * devices would have no higher one left for a statement that removes the stolen device.
  */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
 /**
- * The most statements that a removal lists as still valid, so that it also has room for the last sequence numbers of
- * 256 devices. Only a device that floods the membership log has signed more.
+ * The most ids in a removal's `keeps`, the list of the removed device's statements that stay valid. A statement's size
+ * is limited, and the removal of a whole person must also have room for the sequence number of the last valid message
+ * of each of their devices, for up to 256 devices. Only a device that spams the membership log signs more statements
+ * than this.
  */
 const MAX_KEPT = 3_500;
 
 export class V3Roster extends BaseRoster<V3State> {
   readonly #our: PeerId;
   /**
-   * The id of the succession whose owner this device recognises. That statement may not have arrived yet. `undefined`
-   * until this device has a grant.
+   * Identifies the group's owner as this device sees it: the id of the succession statement that named that owner, or
+   * the constant `CREATION` if the owner is the group's creator. The id may be known before the statement itself has
+   * arrived. `undefined` until this device has a grant.
    */
   reign: string | undefined;
 
@@ -60,14 +65,15 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Evaluates the membership log anew with these statements added.
-   * @param lasting the already stored statements to include. By default, all
+   * Recomputes the group's members from the stored membership statements and the new ones in `statements`.
+   * @param lasting the stored statements to carry over, by default all of them. The others are dropped
    * @returns whether anything changed
    */
   merge(statements: readonly SignedStatement[], lasting: readonly SignedStatement[] = this.statements): boolean {
     const tree = new GrantTree(this.creator, [...lasting, ...statements]);
-    // Decide which owner this device recognises. The creator is only the default, so if this device's profile or grant
-    // names a succession, the owner from that succession takes precedence.
+    // Decide whom this device recognises as the group's owner. If it already recognises a successor of the group's
+    // creator, start from that successor. Otherwise start from the owner recorded in this device's profile or in the
+    // statement that admitted it, and by default from the creator.
     const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
     const state = evaluateFrom(tree, wanted ?? CREATION, this.#our);
     const { reign } = state.authority.terms;
@@ -108,9 +114,10 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * A key rotation (a `secret` statement) lists the garbage collections (`forget` statements) that its author knew of.
-   * These are the ones that a current rotation lists and that have not arrived here: their Lamport timestamps, by the
-   * id of the grant under which they were signed.
+   * The `forget` statements (garbage collections of the membership log) that this device knows to exist but has not
+   * received. It learns of them from the key rotations that make up the current group key, since a rotation lists the
+   * `forget` statements that its author had seen. For each missing statement, this maps the id of its signer's grant to
+   * the statement's Lamport timestamp.
    */
   get #awaitedForgets(): ReadonlyMap<string, number> {
     const known = this.#forgets;
@@ -138,8 +145,10 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. The timestamp exceeds those of
-   * the device and its person, since garbage collection and the quotas choose statements by their age.
+   * Returns two fields for a new statement by the device `by`: the id of the grant under which the device signs it
+   * (`place`), and its Lamport timestamp (`count`). The timestamp exceeds those of the earlier statements by this
+   * person's devices. That order matters, because age decides which statements are garbage-collected, and which ones
+   * count if a device signs more than it is allowed to.
    */
   override origin(by: PeerId, grantId: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
     const { tree } = this.state;
@@ -164,8 +173,10 @@ export class V3Roster extends BaseRoster<V3State> {
   mayAdd(by: PeerId, isOwn: boolean = false): boolean {
     const { grants } = this.state;
     const hasRoom = grants.length < MAX_GRANTS / 2 && grants.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
-    // A person admits only half as many devices of their own as the limits allow. The other half is reserved for the
-    // grants of spare keys, which exist only in backup files until a backup is restored.
+    // A device may admit further devices of its own person only up to half of each of two limits: the claims that one
+    // device may sign, and the claims that one person may have. The other half is reserved for the claims that admit
+    // the spare keys of backups. Those claims cannot be counted here, since they are published only when a backup is
+    // restored.
     const [grant] = this.grantsOf(by);
     const claims = grant === undefined ? 0 : this.state.tree.claimedBy(grant.claimant).length;
     const hasQuota = isOwn
@@ -175,14 +186,18 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * How many more removals the device can sign: its remaining quota, plus one for its goodbye, which has a separate
-   * quota.
+   * How many more removal statements the device `by` can sign. The protocol limits how many count under one grant. The
+   * result is the unused part of that limit, plus one for the device's removal of itself, which is limited separately.
    */
   removalsLeft(by: PeerId): number {
     return this.isIn(by) ? this.#left(by, 'remove') + 1 : 0;
   }
 
-  /** The grant of `by` that has the authority to end `grant`, if any. */
+  /**
+   * Checks whether the membership rules allow the device `by` to end `grant` by signing a removal. A device can hold
+   * several grants, which may give it different rights, so this returns the first of its grants that allows the
+   * removal, or `undefined` if none does.
+   */
   #authorityOver(by: PeerId, grant: GrantNode): GrantNode | undefined {
     return this.grantsOf(by).find(({ person }) => this.state.authority.mayEnd(person, grant));
   }
@@ -200,16 +215,19 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Drafts the next statement that removes these devices. If they are all of a person's devices, it is one `expel`
-   * statement for the whole person.
-   * @param devices each with the number of its last message that counts. The author's own device comes last
-   * @param unseen ids of grants that exist only in backup files, and are to stay valid after the removal
+   * Removing several devices can take several statements. This returns the next one, unsigned, or `undefined` if none
+   * is left that the device `by` may sign. If the devices include all of one person's devices, a single `expel`
+   * statement can remove that whole person.
+   * @param devices the devices to remove, each with the sequence number of its last message that stays valid. If the
+   *   signing device removes itself, too, it comes last
+   * @param unseen ids of the grants that these devices signed for the spare keys of backups. Those grants exist only in
+   *   the backup files, so no member has seen them, but they must stay valid after the removal
    */
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
     const { state } = this;
     const open = [...devices.keys()].flatMap((device) => this.grantsOf(device));
-    // If the signer removes itself, too, its own grants go last, and of those the one with the lowest role first. So it
-    // keeps the authority for the removals that remain.
+    // Choose the next grant to end. If the signing device is among those being removed, end its grants last, from the
+    // lowest role to the highest, so that it still has the authority to sign each remaining removal.
     const grant = open.find(({ device }) => device !== by) ?? open.at(-1);
     if (grant === undefined) return undefined;
     const all = state.tree.claimedBy(grant.claimant).filter((one) => state.isOpen(one));
@@ -245,9 +263,10 @@ export class V3Roster extends BaseRoster<V3State> {
     const seen = withKeys.flatMap(({ statements }) =>
       statements.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
     );
-    // If the removed device has already signed a goodbye, this removal also lists as valid the statements that the
-    // goodbye lists and that have not arrived here. Those are grants that exist only in backups, and statements that
-    // are still on their way because the goodbye came ahead of them through a keeper's mailbox.
+    // A removal invalidates the removed device's statements, except those that it lists in `keeps`. Besides the
+    // statements that this device has, list two kinds that it lacks: those that the caller passed in `unseen`, such as
+    // a grant that exists only in a backup file, and those in the `keeps` of the removed device's goodbye, if it signed
+    // one. A goodbye can arrive through a keeper's mailbox before the statements that it lists.
     const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
     const others = grants.filter(({ add, device }) => device === from.device && add !== from.id);
@@ -264,14 +283,19 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /** Drafts the removal of a grant that exists only in a backup file, and is not in the membership log. */
+  /**
+   * Builds the unsigned removal statement that revokes an unused backup. It ends the backup's grant, which is so far
+   * only in the backup file and not in the membership log.
+   */
   revocation(by: PeerId, grant: string): Removal {
     return { type: 'remove', ...this.origin(by), ends: [grant], keeps: [], upTo: 0, isRevocation: true };
   }
 
   /**
-   * Drafts a removal of the next device that is out only by its own goodbye. That makes the departure final: until
-   * somebody else has removed it, the device could sign further statements that replace or cancel its goodbye.
+   * Finds a device that has left the group by removing itself, and whose departure the device `by` is responsible for
+   * confirming. Returns an unsigned removal of that device, or `undefined` if there is none. This second removal makes
+   * the departure final: without it, the departed device could sign further statements that replace or cancel its own
+   * removal.
    */
   nextConfirmation(by: PeerId): Removal | undefined {
     const { tree, grants, authority } = this.state;
@@ -295,8 +319,9 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Finds the next removal that has lost its effect, as when its author was removed concurrently, and for which the
-   * device `by` has the authority. Drafts a new removal in its place.
+   * A removal of a member can lose its effect, as when the device that signed it was itself removed concurrently. This
+   * method finds the next such removal whose target the device `by` is allowed to remove, and returns a new removal of
+   * that target, for `by` to sign.
    */
   nextRepetition(by: PeerId): Removal | undefined {
     const { tree } = this.state;
@@ -336,11 +361,12 @@ export class V3Roster extends BaseRoster<V3State> {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const signingGrant = this.signingGrantOf(by);
     const out = this.access.outFor(signingGrant);
-    // A key rotation (a `secret` statement) lists the garbage collections (`forget` statements) that its author has
-    // heard of. A member who lacks a listed `forget` withholds the group key from every device whose grant it may have
-    // dropped. This rotation also lists those that this device has only seen listed, and not received, except any that
-    // could have dropped this device's own grant. So if an attacker lists a nonexistent `forget` to lock this device
-    // out, the device regains access by rotating the key.
+    // A `forget` statement garbage-collects old membership statements, and each key rotation lists the `forget`
+    // statements that its author has heard of. A member who has not received a listed `forget` cannot tell which grants
+    // it deleted, and so withholds the group key from every device that may be affected.  The rotation drafted here
+    // lists the `forget` statements that this device has received, and also those that it knows only from other
+    // rotations' lists. Of the latter, it omits any that could have deleted this device's own grant. So if an attacker
+    // lists a nonexistent `forget` to lock this device out, the device regains access by rotating the key.
     const above = new Set(lineOf(signingGrant).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);

@@ -55,8 +55,9 @@ export const DETACHED_MESSAGES: MessageCodec = {
     };
     const entries = provenIn(list, entryOf, isSigned);
     if (entries.every(({ takeBack }) => takeBack === undefined)) return entries;
-    // Each erased message carries the take-back that erased it, whose signature must be valid. Usually the same
-    // take-back is also an entry of this list, and was verified above, so it needs no second check.
+    // When a message's content is erased, the author's signed request to delete it (the take-back) is attached to the
+    // message as proof. The message is accepted only if that request's signature is valid. Usually the request is also
+    // a separate entry in `list`, and so was verified above and needs no second check.
     const proven = new Set(entries.filter(isTakeBack).map(({ signed }) => hashOfMessage(signed)));
     return entries.filter(
       ({ takeBack }) =>
@@ -88,8 +89,8 @@ export function erased({ signed, seenAt }: Entry, takeBack: Entry): Entry {
 }
 
 function withContent(data: unknown, headerWith: (commitment: Uint8Array) => Uint8Array): Uint8Array {
-  // The content may nest one level less than CBOR's depth limit allows. That is the same limit as in v2, where the data
-  // are an element of the signed array.
+  // Count the message's data as already nested one level deep towards the CBOR encoder's depth limit. This allows the
+  // same depth as group protocol v2, which encodes the data inside an array.
   const content = encodePayload(data, MAX_BODY_BYTES, 1);
   const salt = primitives().randomBytes(SALT_BYTES);
   const commitment = new Uint8Array(HASH_BYTES);
@@ -98,8 +99,9 @@ function withContent(data: unknown, headerWith: (commitment: Uint8Array) => Uint
 }
 
 /**
- * Decodes a message, and checks its content against the header's commitment or, if it is erased, that the attached
- * take-back names it. If the check fails, the entry has only its header, and is marked `isBlank`.
+ * Decodes and checks a message of group protocol v3. Its content must match the salted hash in its signed header. A
+ * deleted message carries its author's take-back in place of the content, and that take-back must refer to this
+ * message. If the check fails, the returned entry has no content and is marked `isBlank`, so that it is not stored.
  */
 function checkedEntryOf(signed: Uint8Array): Entry | undefined {
   const found = read(signed);
@@ -120,8 +122,9 @@ interface Parts {
   readonly entry: Entry;
   readonly commitment: Uint8Array;
   /**
-   * The bytes after the signed header. Normally these are the content, and the 16 random bytes that were hashed with it
-   * for the header. In an erased message, they are the take-back.
+   * The bytes that follow a message's signed header and a one-byte type marker. Normally they are a random salt of 16
+   * bytes and the message's content, whose joint hash is in the header. If the content was erased, they are the signed
+   * take-back entry that deleted the message.
    */
   readonly rest: Uint8Array;
 }

@@ -1,10 +1,13 @@
 /**
  * Erases the content of messages that were taken back, whether the message or its take-back arrives first.
- * `message-store.ts` stores the result, and `take-back-target-matcher.ts` has the rule.
+ * `take-back-target-matcher.ts` decides which messages a take-back applies to, and `message-store.ts` saves the erased
+ * messages.
  *
- * Invariant: after each event, no stored entry that a stored take-back covers has content, and each erased one has a
- * take-back that other members accept. An erased entry whose take-back stops being valid is deleted, which leaves a gap
- * in its author's log. So no member offers an entry that others refuse, and anti-entropy converges.
+ * After each event, two invariants hold. No stored message has content if a stored take-back applies to it. And each
+ * erased message has a valid take-back attached, without which other members would refuse the message. A take-back
+ * becomes invalid if a change of membership shows that its signer and the message's author are different people. The
+ * erased message is then deleted, which leaves a gap in its author's log. So no member offers a message that others
+ * refuse, and anti-entropy converges.
  */
 import { attachmentsIn } from '../../files/attachment.ts';
 import { isPeerId } from '../../../base/ids.ts';
@@ -19,19 +22,22 @@ import { erased } from './detached-content-format.ts';
 import { isSamePerson, TakeBackTargetMatcher } from './take-back-target-matcher.ts';
 
 /**
- * The database key of an index, by author, of the entries that are or carry a take-back. With it, opening a group need
- * not decode the whole message log.
+ * The database key of an index that lists, for each author, the sequence numbers of take-backs and of erased messages.
+ * An erased message is listed because it stores its take-back in place of its content. With this index, opening a group
+ * need not decode the whole message log to find the take-backs.
  */
 const HOLDERS = 'take-backs';
 /**
- * A message may arrive with its signed header but without its content, as when a keeper has redacted it. This is the
- * most such headers that wait in memory for their take-back (our choice). They take at most 4 MiB.
+ * When an author takes a message back, a keeper may erase its content and pass on only its signed header. A device
+ * holds such a header in memory until the take-back arrives, which proves that the author deleted the content. This is
+ * the most headers that it holds (our choice). They take at most 4 MiB.
  */
 const MAX_BLANKS = 4_096;
 /**
- * The database key prefix for the id of each message that arrived without content and waits for its take-back. Each is
- * a gap in the message log. After a restart these gaps must still be exempt from the log's limit on gaps, or the log
- * would stop requesting its oldest missing messages.
+ * A message can arrive with its content erased, before the take-back that justifies the erasure. It cannot be stored
+ * yet, so it remains a gap in its author's log, and only its id is saved, under this database key prefix. When an
+ * author has too many gaps, the log stops requesting the oldest missing messages. These gaps do not count towards that
+ * limit, and the saved ids keep it so after a restart.
  */
 const BLANKS = 'blank/';
 
@@ -41,15 +47,18 @@ export interface EraserPort {
   readonly saved: ReadonlyMap<string, unknown>;
   tombstones(): readonly Entry[];
   save(key: string, value: unknown): void;
-  /** Replaces a stored entry by its erased form. */
+  /**
+   * Replaces the stored entry of a taken-back message by `erased`, a copy that has the signed header but no content.
+   */
   replace(entry: Entry, erased: Entry): void;
   /** Deletes the pruned messages of this author that are still on disk, in a block with newer ones. */
   trim(author: PeerId): void;
   /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
   /**
-   * Stores a message in erased form. It had arrived earlier with its content missing, as after redaction at a keeper,
-   * and could not be stored until its take-back was known.
+   * Stores a deleted message in erased form: its signed header, with its author's take-back in place of the content.
+   * This is for a message that arrived earlier without content, as when a keeper had already deleted the content, and
+   * so could not be stored until the take-back arrived.
    */
   take(entry: Entry): void;
 }
@@ -57,8 +66,9 @@ export interface EraserPort {
 export class Eraser {
   readonly #port: EraserPort;
   /**
-   * The sequence numbers of the take-backs, and of the erased entries, which hold a take-back in place of their
-   * content, by author. They are loaded from the database at the first use.
+   * For each author, the sequence numbers of its log entries that contain a take-back. Such an entry is either a
+   * take-back itself, or an erased message, whose content was replaced with the take-back that deleted it. The numbers
+   * are loaded from the database when they are first needed.
    */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
@@ -66,8 +76,10 @@ export class Eraser {
   /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
   readonly #due: Entry[] = [];
   /**
-   * Messages that arrived with their content missing, as after redaction at a keeper, by id. Until their take-back
-   * arrives, the log treats them as not received, so any member may still supply them. Only the ids survive a restart.
+   * Messages that arrived without their content and without a take-back to justify that, by message id. This happens,
+   * for example, when the content of a deleted message was erased from a keeper's store. Until the take-back arrives,
+   * the message log treats such a message as not received, so any member may still supply it. Only the ids are saved,
+   * so the values are `undefined` after a restart.
    */
   readonly #blanks = new Map<string, Entry | undefined>();
   /** Which person each device belonged to at the last {@link recount}, as one string, to detect a change. */
@@ -81,8 +93,8 @@ export class Eraser {
   }
 
   /**
-   * Whether an entry is acceptable: one without content must carry a take-back by the person who wrote the entry.
-   * Otherwise it is treated as missing.
+   * Whether an entry may be stored. An entry whose content was erased is acceptable only if it comes with the take-back
+   * that erased it, and the same person wrote both. An unacceptable entry is treated as if it had not been received.
    */
   accepts(entry: Entry): boolean {
     const { takeBack, isBlank = false } = entry;
@@ -114,8 +126,9 @@ export class Eraser {
   }
 
   /**
-   * Call it when the message log has stored an entry. If the entry is a take-back, or an erased message with its
-   * take-back attached, that take-back is indexed by the message that it deletes.
+   * Call it when the message log has stored an entry. It adds the entry's take-back, if any, to an index that finds the
+   * take-back for a given message. The entry may be a take-back itself, or a message whose content was erased, which
+   * carries the take-back that caused the erasure.
    */
   stored(entry: Entry): void {
     if (this.#blanks.size > 0) this.#release(idOf(entry.author, entry.number));
@@ -142,8 +155,10 @@ export class Eraser {
   }
 
   /**
-   * Indexes tombstones: take-backs that the message log has dropped, and that are retained outside it.
-   * @param areNew true if they came from another member, and so have yet to be applied to this device's messages
+   * Adds tombstones to the index of known take-backs. A tombstone is a take-back that was pruned from the message log,
+   * and that is still stored separately.
+   * @param areNew true if the tombstones came from another member, so that this device has yet to erase the messages
+   *   that they take back
    */
   retained(tombstones: readonly Entry[], areNew: boolean): void {
     for (const takeBack of tombstones.flatMap((one) => takeBackIn(one) ?? [])) {
@@ -185,8 +200,9 @@ export class Eraser {
     const takeBacks = this.#due.splice(0);
     this.#apply(takeBacks);
     for (const takeBack of takeBacks) this.#erasePruned(takeBack);
-    // Each erased entry carries its take-back, so storing those entries has added the take-backs to this list of
-    // pending ones again. They were just applied, so the list is emptied.
+    // When a message is erased, its log entry is stored again with the take-back embedded in it, and storing such an
+    // entry queues its take-back to be applied. So the erasures above have queued the same take-backs again. Discard
+    // them.
     this.#due.length = 0;
     return true;
   }
@@ -200,8 +216,9 @@ export class Eraser {
   }
 
   /**
-   * Erases the stored entries to which these take-backs apply. Entries that had arrived without content, and were
-   * waiting for one of these take-backs, are stored in erased form.
+   * Erases the content of the stored entries that these take-backs delete. An entry that arrives with its content
+   * already erased is held in memory until a take-back justifies the erasure. If one of these take-backs does, that
+   * entry is now added to the message log, without content.
    */
   #apply(takeBacks: readonly Entry[]): void {
     if (takeBacks.length === 0) return;
@@ -229,8 +246,9 @@ export class Eraser {
     if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
     if (log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
-    // Pruned messages can linger on disk in a storage block. Delete such remains for all devices of the person who took
-    // the message back, since any of these devices may have signed an edit of the message that was taken back.
+    // A pruned message can remain on disk if it shares a database value (a block) with newer messages. Delete such
+    // pruned messages for every device of the person who took the message back, since any of those devices may have
+    // written an edit of it.
     for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
     this.#port.erased(author, number);
   }
@@ -247,8 +265,9 @@ export class Eraser {
   }
 
   /**
-   * Forgets a message that arrived without content and was waiting for its take-back.
-   * @returns whether a message with this id was waiting
+   * Stops tracking a message that arrived with its content erased. Such a message is held outside the log while this
+   * device waits for the take-back (the author's deletion) that justifies the erasure.
+   * @returns whether a message with this id was being held
    */
   #release(id: string): boolean {
     const wasHeld = this.#blanks.delete(id);
@@ -297,7 +316,11 @@ export class Eraser {
   }
 }
 
-/** The take-back that an entry is, or that stands in place of its content. */
+/**
+ * Finds the take-back (the entry by which an author deletes a message) in a log entry. Returns the entry itself if it
+ * is a take-back within the size limit. If the entry is a message whose content was erased, returns the take-back that
+ * is stored in place of that content.
+ */
 function takeBackIn(entry: Entry): Entry | undefined {
   return isTakeBack(entry) && entry.signed.length <= MAX_TAKE_BACK_BYTES ? entry : entry.takeBack;
 }

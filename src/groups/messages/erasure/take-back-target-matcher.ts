@@ -37,7 +37,7 @@ export function isSamePerson(members: ReadonlyMap<PeerId, Member>, one: Position
   return a !== undefined && b !== undefined && (a.person === b.person || ownerOf(a, one) === ownerOf(b, other));
 }
 
-/** An index of take-backs by the ids that they name. */
+/** An index of take-backs (entries that delete a message), keyed by the ids of the messages that they delete. */
 export class TakeBackTargetMatcher {
   readonly #byId = new Map<string, Set<Entry>>();
 
@@ -57,7 +57,9 @@ export class TakeBackTargetMatcher {
   }
 
   /**
-   * A take-back that erases the entry, if there is one: it must name the entry's message, and be by the same person.
+   * Finds a take-back (a request to delete a message) that erases this log entry. The take-back must refer to the entry
+   * itself or, if the entry is an edit, to the edited message. The same person must have written both the take-back and
+   * the entry.
    */
   covering(entry: Entry, members: ReadonlyMap<PeerId, Member>): Entry | undefined {
     if (this.#byId.size === 0) return undefined;
@@ -69,8 +71,10 @@ export class TakeBackTargetMatcher {
 }
 
 /**
- * The ids and hashes by which an entry is matched with a take-back. For a message, they are its own and, if it repeats
- * an earlier message under a new id, those of the original. For an edit or a take-back, they are those of its target.
+ * Lists the messages that an entry refers to, each by id and hash. A take-back can erase an entry only if their two
+ * lists have a message in common. An ordinary message refers to itself, and an edit or a take-back refers to the
+ * message that it changes. If the message referred to is a copy of an earlier one, signed again under a new id as in a
+ * merge of groups, the list also has the original.
  */
 function namesOf({ author, number, signed, changes, origin }: Entry): readonly Name[] {
   const name: Name = changes === undefined ? [idOf(author, number), hashOfMessage(signed)] : [changes.id, changes.hash];
@@ -79,9 +83,10 @@ function namesOf({ author, number, signed, changes, origin }: Entry): readonly N
 }
 
 /**
- * The message ids under which to look up a take-back that covers this entry. The first is the entry's own id or, for an
- * edit or a take-back, the id of the message that it changes. If that message repeats an earlier one under a new id, as
- * after a merge of groups, the original's id follows. No hash is computed, so the lookup is cheap.
+ * The message ids that a take-back may name in order to erase this entry. The first is the entry's own id or, if the
+ * entry is itself an edit or a take-back, the id of the message that it refers to. If that message is a copy that was
+ * signed again under a new id, as after a merge of groups, the second id is that of the original message. No hash is
+ * computed, so this function is cheap.
  */
 function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
   const id = changes?.id ?? idOf(author, number);
@@ -89,7 +94,10 @@ function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
   return original === undefined ? [id] : [id, partsOfOrigin(original)[0]];
 }
 
-/** Compares hashes by prefix, since a change of group protocol v2 has only the start of a hash, or none. */
+/**
+ * Whether two pairs of a message id and a hash refer to the same message. One hash need only be a prefix of the other,
+ * since an edit or a take-back in group protocol v2 carries only the start of its target message's hash, or no hash.
+ */
 function isSameMessage([id, hash = '']: Name, [otherId, otherHash = '']: Name): boolean {
   return id === otherId && (hash.startsWith(otherHash) || otherHash.startsWith(hash));
 }

@@ -24,7 +24,10 @@ export class ContactBook {
     return this.#entries;
   }
 
-  /** How many entries, counted from the first, are former neighbours. */
+  /**
+   * The number of peers in this address book that have been neighbours of this node. They come first in
+   * {@link entries}, before the peers that this node has only heard of.
+   */
   get workedCount(): number {
     return this.#worked;
   }

@@ -45,10 +45,13 @@ export function pickProbe(
 }
 
 /**
- * Whether to send a Neighbor request to a peer that a rendezvous node introduced, and that may not be in the topic.
- * With too few neighbours, this node asks every such peer: if it stopped at the first member that it found, the
- * rendezvous node could tell which peer that was. With enough, it asks only occasionally, in case the topic is
- * partitioned. It asks even peers that it knows to be members, since they can replace neighbours that forward nothing.
+ * Whether to send a HyParView Neighbor request to a peer that another node has introduced by rendezvous, and that may
+ * or may not be in the topic.
+ *
+ * While this node has too few neighbours, it asks every introduced peer. If it stopped at the first member of the
+ * topic, the introducing node could infer that the last peer asked is a member. With enough neighbours, it asks only
+ * occasionally, in case the topic's overlay is partitioned. Peers that are already known to be members are asked too,
+ * since they can replace neighbours that forward nothing.
  */
 export function shouldProbeStranger(neighbors: number, random: Random): boolean {
   return neighbors < ENOUGH_NEIGHBORS || random.below(RARE_PROBE_ODDS) === 0;

@@ -1,7 +1,8 @@
 /**
- * The introducer's side of rendezvous, which helps peers to find members of their topics. A seeker is a linked peer
- * that has asked for introductions with a Seek. Seekers do not reveal their topics, so they have to probe each other.
- * Each is told of the earlier seekers, and one that cannot be dialled is also told of the later ones. Sans-I/O.
+ * Rendezvous at the node that introduces peers to each other, so that they can find members of their topics. Linked
+ * peers ask for introductions with a Seek message. A Seek names no topic, so the peers must contact each other to learn
+ * whether they share one. Each peer is told about the dialable peers that asked before it. A peer that cannot be
+ * dialled is also told about those that ask later, since they cannot connect to it. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { MAX_CONTACTS } from '../config.ts';
@@ -9,8 +10,8 @@ import { MAX_CONTACTS } from '../config.ts';
 /** The interval between two introductions to one peer, each of up to 8 others (our choice). */
 export const INTRODUCE_MS = 2_000;
 /**
- * The interval between two attempts to join through peers that a rendezvous node introduced. It matches the rate at
- * which one such node introduces them.
+ * The interval between two attempts to join an overlay through peers that a bootstrap node or a pal has introduced in
+ * answer to a `Seek`. It keeps pace with one introducer, which names up to 8 peers every 2 s.
  */
 export const PROBE_STRANGER_MS = 250;
 

@@ -38,16 +38,18 @@ export class JoinProtocol {
   }
 
   /**
-   * Handles a Join as in HyParView: the newcomer gets a slot, and one ForwardJoin starts for each other neighbour. Our
-   * additions are the reply and the rate limit (test/rules.md#h16), and that a neighbour may join again
-   * (test/rules.md#h12).
+   * Handles a Join as in HyParView: the newcomer enters the active view, and one ForwardJoin random walk starts for
+   * each other neighbour. We add three things to the paper's protocol. The newcomer gets a reply that lists other
+   * members, and only a limited number of Joins per second may evict a neighbour from a full view (test/rules.md#h16).
+   * A Join from a current neighbour, as after its restart, is accepted (test/rules.md#h12).
    */
   onJoin(from: PeerId, { generation, leaf, record }: Join): void {
     const { active } = this.#views;
     const contact = { peer: from, record };
-    // If this node has a request of its own pending to the joining peer, both requests count as accepted
-    // (test/rules.md#h17). Each request proposes a number to identify the new link (its generation), and both sides
-    // take the larger. If our request is a Join, it stays pending, because its reply lists other members.
+    // If this node has itself asked the joining peer to become its neighbour, and has no answer yet, both requests
+    // count as accepted (test/rules.md#h17). Each request carries a number, `generation`, that tells this neighbour
+    // relationship from earlier ones between the same peers, and both sides take the larger. If this node's request is
+    // a Join, it still waits for the reply, which lists other members of the topic.
     const crossing = this.#search.requests.get(from);
     const accepted = this.#views.mayAdmit(from, leaf) && (leaf || crossing !== undefined || this.#hasRoom(from));
     if (accepted) {
@@ -63,8 +65,10 @@ export class JoinProtocol {
     // No ForwardJoin walks start for a leaf, which cannot be dialled. Nor do they in a small topic, where the JoinReply
     // names enough members for the newcomer to find neighbours itself.
     if (!accepted || leaf || this.#views.isSmall) return;
-    // One ForwardJoin walk starts for each other neighbour, as in the HyParView paper. But the walks prefer long-lived
-    // links, which an attacker is unlikely to hold (test/rules.md#anchors).
+    // Announce the newcomer by random walks of ForwardJoin messages. As in the HyParView paper, there are as many walks
+    // as this node has neighbours besides the newcomer. Unlike in the paper, each walk prefers neighbours that have
+    // been linked for a long time, because an attacker who floods the overlay with Join requests holds most of the
+    // recent links (test/rules.md#anchors).
     for (const { contact: neighbor } of active.members) {
       if (neighbor.peer === from) continue;
       const next = active.nextHop(from, from, this.#step.nowMs) as NeighborLink;
@@ -89,15 +93,18 @@ export class JoinProtocol {
       this.#views.release(from);
       return this.#search.redirected(from, candidates);
     }
-    // If the peer sent this node a request of its own while the Join was on its way, the peer is a neighbour already.
+    // The peer has accepted this node's Join, so add it to the active view. It may be there already, if it asked to
+    // become a neighbour while the Join was on its way.
     if (!this.#views.isNeighbor(from)) this.#search.link(request.contact, false, generation);
     return this.#search.joined();
   }
 
   /**
-   * Handles HyParView's ForwardJoin, a random walk. With `passiveWalkHops` (PRWL) hops left, the newcomer enters our
-   * passive view; where the walk ends, it gets a neighbour. The paper adds that neighbour at once; we ask the newcomer
-   * first (test/rules.md#h3). For the end of the walk see test/rules.md#h1 and test/rules.md#h2.
+   * Handles a ForwardJoin, the HyParView message that announces a newcomer along a random walk. If the walk has exactly
+   * `passiveWalkHops` hops left (the HyParView paper's Passive Random Walk Length), this node adds the newcomer to its
+   * passive view. If the walk ends here, this node sends the newcomer a Neighbor request, whereas the paper adds it to
+   * the active view without asking (test/rules.md#h3). A walk ends when it has no hops left or no other neighbour to go
+   * to (test/rules.md#h1), and each node caps the remaining hops at its own maximum (test/rules.md#h2).
    */
   onForwardJoin(from: PeerId, { joiner, ttlHops }: ForwardJoin): void {
     const { active } = this.#views;

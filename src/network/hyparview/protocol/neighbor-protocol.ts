@@ -37,9 +37,10 @@ export class NeighborProtocol {
     const contact = { peer: from, record };
     const crossing = this.#search.requests.get(from);
     if (crossing !== undefined) {
-      // Both peers have sent each other a request at once, so both requests count as accepted without a reply. Each
-      // request proposes a number to identify the new link (its generation), and both sides take the larger. If our
-      // request is a Join, it stays pending, because the peer still answers a Join with a list of other members.
+      // This node and the peer have asked each other at the same time to become neighbours, so both requests count as
+      // accepted without a reply. Each request proposes a number (`generation`) that tells the new link from earlier
+      // ones between the two, and both sides take the larger. If this node's request is HyParView's Join message, it
+      // stays pending, because the peer still answers it with a list of other members.
       if (crossing.purpose !== 'join') this.#search.requests.take(from);
       return this.#onGranted(crossing, Math.max(crossing.generation, generation), null);
     }
@@ -95,8 +96,9 @@ export class NeighborProtocol {
 
   /**
    * Handles HyParView's Disconnect: the neighbour moves to the passive view, unless it left the topic
-   * (test/rules.md#h6), and we ask another peer (test/rules.md#h5). Unlike in HyParView, a Disconnect is ignored if its
-   * generation number names an earlier link to the same peer (test/rules.md#h13).
+   * (test/rules.md#h6), and this node asks another peer to take its place (test/rules.md#h5). Unlike in HyParView, two
+   * peers agree on a number, the generation, each time that they become neighbours. A Disconnect with any other
+   * generation than the current one is stale, and is ignored (test/rules.md#h13).
    */
   onDisconnect(from: PeerId, { generation, alive, offer }: Disconnect): void {
     const link = this.#views.active.get(from);
@@ -127,9 +129,10 @@ export class NeighborProtocol {
   }
 
   /**
-   * Finds another peer to suggest to `contact`, whose Neighbor request this node refuses. Refused peers all have a free
-   * slot, so they can link to each other (test/rules.md#offers). Returns the last peer that was refused, if that was
-   * recently. Otherwise it remembers `contact`, to suggest it to the next peer that is refused.
+   * Finds another peer to suggest to `contact`, whose Neighbor request this node refuses. Two refused peers can become
+   * each other's neighbours, since both have room in their active views (test/rules.md#offers).
+   * @returns the peer that this node refused last, if that was recent. Otherwise `null`, and `contact` is remembered as
+   *   the suggestion for the next peer that is refused
    */
   #pairUp(contact: OverlayContact): OverlayContact | null {
     const before = this.#lastRefused;

@@ -117,8 +117,9 @@ export class NeighborSearch {
   /** A peer accepted our Join. */
   joined(): void {
     this.#joinQueue = [];
-    // ForwardJoin walks bring further neighbours only in a large topic, and never to a leaf. Otherwise this node must
-    // ask.
+    // In HyParView, a Join is passed on in random walks (ForwardJoin), and the peers at which they end become further
+    // neighbours of the joining node. That works only in a large topic, and never for a leaf. So a leaf, or a node in a
+    // small topic, must send Neighbor requests itself to fill its active view.
     if (this.#views.role === 'leaf' || this.#views.isSmall) this.fill();
     else this.setRepair();
   }
@@ -147,8 +148,10 @@ export class NeighborSearch {
   }
 
   /**
-   * A peer refused a Neighbor request. In a small topic nearly all active views are full, so a node with enough
-   * neighbours waits before it asks the next peer.
+   * Handles a peer's refusal of this node's request to become its neighbour, normally by asking another peer at once.
+   * But in a topic with few members nearly all active views are full, and most requests fail. There, a node with at
+   * least three neighbours waits before it asks again, unless the refusal suggests a peer.
+   * @param offer the peer that the refusal suggests asking instead, if any
    */
   refused(offer: OverlayContact | null): void {
     if (offer === null && this.#hasEnoughNeighbors) this.setRepair();
@@ -171,8 +174,9 @@ export class NeighborSearch {
   setRepair(): void {
     if (this.#repairSet) return;
     this.#repairSet = true;
-    // In a small topic, three neighbours are enough to keep this node connected. But they might forward no rumors, so
-    // the search for more does not stop: it slows to the longest interval.
+    // A topic counts as small if this node's passive view is not full. In such a topic, three neighbours are enough to
+    // keep this node connected. But those three might not forward any rumors, so the node goes on looking for more
+    // neighbours, with the maximum back-off between attempts.
     const delayMs = this.#hasEnoughNeighbors ? this.#config.repairMaxMs : this.#repairDelayMs;
     this.#setTimer('repair', jittered(delayMs, REPAIR_JITTER_PERCENT, this.#random));
     this.#repairDelayMs = backoff(this.#repairDelayMs, 1, this.#config.repairMaxMs);
@@ -187,8 +191,9 @@ export class NeighborSearch {
   }
 
   /**
-   * Whether the search for neighbours can slow down. In a small topic nearly all active views are full, so requests
-   * mostly fail, and a peer that gets a free slot will ask by itself.
+   * Whether the search for more neighbours can slow down, because this node has at least three and the topic is small,
+   * meaning that its known members do not fill the passive view. In such a topic nearly all members have a full active
+   * view, so they mostly decline requests to become a neighbour. A member that gets a free slot sends a request itself.
    */
   get #hasEnoughNeighbors(): boolean {
     const { isSmall, active } = this.#views;
@@ -204,7 +209,11 @@ export class NeighborSearch {
     this.#setRequestsTimer();
   }
 
-  /** A request got no answer, so the next peer is asked. `mayLive`: the silent peer stays in the passive view. */
+  /**
+   * Handles a Join or Neighbor request that got no answer, by asking the next candidate peer.
+   * @param mayLive true if the peer that did not answer may still be alive. It then stays in the passive view, but is
+   *   not asked again for a while. If false, it is removed from the passive view
+   */
   failed({ contact, purpose }: PendingRequest, mayLive: boolean): void {
     if (mayLive) this.avoid(contact.peer);
     else this.#views.passive.remove(contact.peer);
@@ -232,8 +241,10 @@ export class NeighborSearch {
   }
 
   /**
-   * The priority of a request that fills a slot: `high` with fewer than `few` neighbours, as HyParView has it for an
-   * empty view. One such request at a time is enough, since live members do not refuse it.
+   * The priority of a HyParView Neighbor request for a free slot of the active view. It is `high` if this node has
+   * fewer than `few` neighbours, which generalises HyParView's rule of high priority when the view is empty. It is
+   * `low` while another high-priority request is pending: one is enough, since the receiver must accept it even if its
+   * own active view is full.
    */
   #fillPriority(few: number): Priority {
     return this.#views.active.members.length < few &&

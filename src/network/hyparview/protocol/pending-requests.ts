@@ -6,8 +6,9 @@ export interface PendingRequest {
   readonly contact: OverlayContact;
   readonly generation: Generation;
   /**
-   * Why the request was sent. `join` is a Join. The others are Neighbor requests: `fill` for a free slot, `welcome` at
-   * the end of a ForwardJoin, `probe` to a member from the topic's address book, to heal a possible partition.
+   * Why the request was sent. `join` is HyParView's Join request. The others are Neighbor requests: `fill` seeks a peer
+   * for a free slot in the active view; `welcome` goes to a newcomer whose ForwardJoin random walk ended at this node;
+   * `probe` goes to a known member of the topic outside both views, to heal a possible partition.
    */
   readonly purpose: 'join' | 'fill' | 'welcome' | 'probe';
   readonly priority: Priority;

@@ -64,9 +64,10 @@ export class ShuffleProtocol {
   }
 
   /**
-   * Handles a Shuffle: decrements its TTL, then forwards it or, at the end of its walk, answers it. The TTL is capped
-   * at this node's maximum (test/rules.md#h2). Unlike in HyParView, Shuffles are rate-limited per neighbour, and one is
-   * ignored if its generation number names an earlier link to the sender (test/rules.md#h13).
+   * Handles a HyParView Shuffle message: decrements its TTL, then forwards it or, at the end of its random walk,
+   * answers it. The TTL is capped at this node's maximum (test/rules.md#h2). Unlike in HyParView, Shuffles are
+   * rate-limited per neighbour. Also, two peers use a new `generation` number each time that they become neighbours,
+   * and a Shuffle with an outdated number is ignored (test/rules.md#h13).
    */
   onShuffle(from: PeerId, shuffle: Shuffle): void {
     const link = this.#views.active.get(from);

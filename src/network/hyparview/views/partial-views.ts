@@ -76,11 +76,12 @@ export class PartialViews {
   }
 
   /**
-   * Makes a peer our neighbour. Returns the neighbour that it displaced.
-   * @param isProbed whether the link comes from a probe, which heals partitions. A full active view then drops its
-   *   youngest neighbour, and not a random one
-   * @param offer the peer that the new neighbour dropped to make room for this node. It is suggested to the neighbour
-   *   that this node drops, so that the two can link
+   * Adds a peer to the active view, as a neighbour. If the view is full, another neighbour is evicted and returned.
+   * @param isProbed whether the link comes from a probe, which heals partitions. A full active view then evicts its
+   *   most recently added neighbour, and not a random one
+   * @param offer the peer that the new neighbour evicted from its own view to make room for this node. If this node
+   *   evicts a neighbour too, it tells that neighbour about `offer`, so that the two evicted peers can link to each
+   *   other
    */
   link(
     contact: OverlayContact,
@@ -144,7 +145,10 @@ export class PartialViews {
     return this.#dismissed.size > 0 && (this.#dismissed.get(peer) ?? 0) > this.#step.nowMs;
   }
 
-  /** Sends a Disconnect for a neighbour link that the peer believes in and this node does not have. */
+  /**
+   * Sends HyParView's Disconnect message to a peer that has this node in its active view, when this node has no
+   * matching entry in its own.
+   */
   denyLink(peer: PeerId, generation: Generation): void {
     this.#step.send(peer, { type: 'Disconnect', generation, alive: true, offer: null });
   }
@@ -191,8 +195,9 @@ export class PartialViews {
   }
 
   /**
-   * Contacts for a newcomer that has to join elsewhere: half from the passive view, to spread joins over the topic, and
-   * half neighbours, which are surely alive.
+   * The contacts to send to a peer whose Join this node refuses, so that it can join through another member. Half come
+   * from the passive view, which spreads Joins over the topic's members. The other half are this node's neighbours,
+   * which are known to be alive.
    */
   hostsFor(peer: PeerId): OverlayContact[] {
     return [...this.#strangersFor(peer, MAX_CONTACTS / 2), ...this.#neighborsFor(peer, MAX_CONTACTS / 2)];

@@ -36,7 +36,9 @@ export interface AddressBookOptions {
    * separately, by `limits.maxPals`.
    */
   readonly maxRecords: number;
-  /** The most known members of one topic (`limits.maxTopicRecords`). */
+  /**
+   * The maximum number of members of one topic whose addresses the address book remembers (`limits.maxTopicRecords`).
+   */
   readonly maxTopicRecords: number;
   /** Whether the user added this peer. A peer that merely added the user does not count, since anybody can. */
   isPal(peer: PeerId): boolean;
@@ -50,11 +52,15 @@ export interface AddressBookOptions {
 interface KnownRecord {
   readonly bytes: Uint8Array;
   /**
-   * The time by which the address record has expired. For a record from disk this is a saved upper bound, so that it
-   * can be used before the record's signature is verified.
+   * The time, in ms, from which the address record is certain to have expired. For a record loaded from disk, it is an
+   * upper bound: the time at which the record was stored, plus the longest lifetime of any record. So expired records
+   * can be dropped without verifying their signatures first.
    */
   readonly untilMs: number;
-  /** The verified record, or `undefined` if the saved bytes turn out to be invalid or expired. */
+  /**
+   * The decoded address record, whose signature has been verified. A record from disk is verified on the first access
+   * to this field, which gives `undefined` if that record is invalid or has expired.
+   */
   readonly read: AddressRecord | undefined;
 }
 
@@ -83,7 +89,10 @@ const saved = z.object({
       record: z.nullable(z.custom<Uint8Array>(isBytes)),
     }),
   ),
-  /** In each topic, the first `worked` entries of `peers` are former neighbours. */
+  /**
+   * The known members of each topic, listed in `peers`. The list starts with the members that have been this node's
+   * neighbours before, and `worked` is the number of those.
+   */
   topics: z
     .array(
       z.object({ topic: z.string(), peers: z.array(z.custom<PeerId>(isPeerId)), worked: z.int().check(z.minimum(0)) }),
@@ -121,7 +130,10 @@ export class AddressBook {
     return [...new Set([...entry.worked, ...told.filter((address) => trusted || this.#options.allows(address))])];
   }
 
-  /** A peer's newest unexpired record, as signed, for forwarding to others. */
+  /**
+   * The signed bytes of a peer's newest address record, for forwarding to other peers. `undefined` if there is no
+   * record, or it has expired.
+   */
   recordOf(peer: PeerId, nowMs: number): Uint8Array | undefined {
     const entry = this.#entries.get(peer);
     return entry === undefined ? undefined : liveRecord(entry, nowMs)?.bytes;

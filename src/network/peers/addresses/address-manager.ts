@@ -117,8 +117,9 @@ export class AddressManager {
   }
 
   /**
-   * Renews this node's address record after sleep or a clock change, if peers might take it for expired or too far
-   * ahead.
+   * Call it after the machine has slept or its clock has changed. It signs a new address record for this node if the
+   * current one has less than half of its lifetime left, or more than a full lifetime, as when the clock was set back.
+   * Peers refuse a record that has expired, or whose expiry is too far in the future.
    */
   woke(): void {
     const leftMs = this.#expiresMs - this.#options.clock.now();
@@ -156,8 +157,10 @@ export class AddressManager {
     const read = this.#book.read(record, clock.now());
     if (!read.ok) return read;
     const { id, dialable, addresses } = read.record;
-    // Accept a stranger's record only if this node may dial one of its addresses. That check is skipped for pals, and
-    // for this node's own record, which the HyParView core filters out itself.
+    // Accept a stranger's address record only if it has an address that this node may dial: one at which the stranger
+    // was reached before, or one that passes the filter that keeps strangers from directing dials into private
+    // networks. Pals are exempt from this check. So is this node's own record, which the HyParView core discards
+    // anyway.
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
     const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };

@@ -34,9 +34,10 @@ export class DirectAddresses {
   #isSettled = false;
 
   /**
-   * Creates the set of direct addresses, which is empty until `listen` is called.
-   * @param changed called when the direct addresses change, but not while the node starts, which ends with a call of
-   *   {@link settle}
+   * Creates the list of addresses at which peers can dial this node without a relay. It is empty until `listen` is
+   * called.
+   * @param changed called when those addresses change. Changes are reported only after the node has finished starting,
+   *   which it signals by calling {@link settle}
    */
   constructor(config: DirectAddressesConfig, changed: () => void) {
     this.#config = config;

@@ -10,7 +10,7 @@ import type { PalsEvent } from '../../../pals/core/types.ts';
  */
 export type LinkReason = 'request' | 'bootstrap' | symbol;
 
-/** The next planned action for a dial target. */
+/** The connection manager's next scheduled action for one peer or address, such as dialling it or closing its link. */
 export interface NextAction {
   /**
    * dial: open a link. door: request a relay reservation at the peer, because others cannot dial this node. direct:
@@ -19,8 +19,13 @@ export interface NextAction {
   readonly how: 'dial' | 'door' | 'direct' | 'end';
   readonly atMs: number;
   /**
-   * Why the last attempt failed. no-answer: no address answered. lost: the link ended. full: this node is at its link
-   * limit, and can spare none. refused: the peer refused a reservation. broken: the reservation failed.
+   * Why this action has to be tried again.
+   * - `no-answer`: none of the dialled addresses answered.
+   * - `lost`: the link to the peer ended.
+   * - `full`: this node has its maximum number of links, and may close none of them to make room.
+   * - `refused`: the peer refused to give this node a relay reservation.
+   * - `broken`: a relay reservation at the peer could not be opened, as when the peer was unreachable, or an open one
+   *   was lost.
    */
   readonly why?: 'no-answer' | 'lost' | 'full' | 'refused' | 'broken';
 }
@@ -68,7 +73,7 @@ interface LinkState {
 }
 
 interface Reservation {
-  /** The relay's own address. */
+  /** The address at which this node reaches the relay that it has asked for the reservation. */
   readonly at: string;
   /** The relay address at which others dial this node. Undefined until the reservation is open. */
   readonly address: string | undefined;
@@ -134,7 +139,7 @@ export type ConnectionInput =
   | { readonly type: 'HolePunchEnded'; readonly peer: PeerId }
   | { readonly type: 'TimerFired' };
 
-/** An effect that the connection manager asks its driver to perform. */
+/** An effect that the connection manager asks its I/O adapter to perform. */
 export type ConnectionEffect =
   /** Dial `target`, which is a peer id or an address: try all addresses that it resolves to, until one answers. */
   | { readonly type: 'Search'; readonly target: string }

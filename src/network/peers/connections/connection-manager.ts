@@ -85,7 +85,10 @@ export class ConnectionManager {
   #nowMs = 0;
   /** When the timer that was last set fires. */
   #timerMs = Infinity;
-  /** A lower bound on the next deadline. A cancelled action may leave it too early. */
+  /**
+   * The earliest time at which a scheduled action, such as a redial, may be due. Cancelling an action does not update
+   * this value, so it can be earlier than necessary, but never later.
+   */
   #earliestMs = Infinity;
   /**
    * How many pals, and how many other peers (strangers), this node was trying to reach when the timer last fired. The
@@ -138,9 +141,13 @@ export class ConnectionManager {
   }
 
   /**
-   * Ranks the link to a peer: `needed` for a pal or an address that the user named, `used` while something else uses
-   * it, or else `idle`. Only `needed` links are safe from eviction at the link limit. An app's watch or poke does not
-   * earn that rank, because a stranger can get an app to subscribe to it.
+   * Says how important the link to a peer is, which decides whether it may be closed to make room when the node has its
+   * maximum number of links.
+   * - `needed`: the peer is a pal, or is at an address that the user gave this node to dial. Only these links are safe
+   *   from being closed for room.
+   * - `used`: the link has another purpose, such as an app's watch or poke, a topic's overlay, or a subscription of the
+   *   peer. A watch or poke does not make a link `needed`, because a stranger can get an app to subscribe to it.
+   * - `idle`: nothing uses the link.
    */
   needOf(peer: PeerId): LinkNeed {
     const known = this.#peers.get(peer);
@@ -149,8 +156,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Advances the machine by one input. The caller must perform every returned effect, in order. `nowMs` never goes
-   * back.
+   * Advances the connection manager's state machine by one input. The caller must perform every returned effect, in
+   * order, and `nowMs` must never be lower than in the previous call.
    */
   step(input: ConnectionInput, nowMs: number): readonly ConnectionEffect[] {
     this.#effects = [];
@@ -207,8 +214,9 @@ export class ConnectionManager {
     const wasWanted = isWanted(known);
     if (type === 'near' || type === 'away') known.hasAddedUs = type === 'near';
     else known.isPal = type === 'meet';
-    // The peer may have refused a relay reservation or hole punching only because the two were no pals. Now that the
-    // friendship has changed, cancel the back-off, so that the next attempt is planned anew.
+    // The peer may have refused to act as a relay for this node, or to take part in hole punching, only because the two
+    // were not pals. Now that one has added or dropped the other, cancel any scheduled retry other than a plain dial,
+    // so that the next attempt does not wait for the back-off from that refusal.
     if (known.next?.how !== 'dial') known.next = undefined;
     if (!wasWanted && known.isPal) this.#search(known);
     if (type === 'part') this.#releaseIfUnwanted(known);
@@ -413,7 +421,9 @@ export class ConnectionManager {
 
   #onReservationOpened(known: PeerState, address: string): void {
     const { reservation } = known;
-    // Drop a reservation that opened so late that it was requested again meanwhile, or is no longer wanted.
+    // A relay reservation has just opened, but it may answer an outdated request. Drop it if this node no longer wants
+    // a reservation at that relay, already has an open one there, or has since requested one at another address of the
+    // relay.
     if (reservation === undefined || reservation.address !== undefined || !address.startsWith(`${reservation.at}/`))
       this.#emit({ type: 'DropReservation', address });
     else {
@@ -481,7 +491,8 @@ export class ConnectionManager {
     entry.next = undefined;
     if (next.how === 'dial') this.#search(entry);
     else if (next.how === 'direct') this.#holePunch(entry as PeerState);
-    // Something may have needed the link again meanwhile.
+    // The link was scheduled to close when it fell idle. Check that it is still idle, since it may have come back into
+    // use during the delay.
     else if (next.how === 'end' && this.needOf(entry.peer!) === 'idle') this.#emit({ type: 'End', peer: entry.peer! });
     else this.#planRelaysAndHolePunches();
   }
@@ -547,7 +558,10 @@ export class ConnectionManager {
     if (!isWanted(known) && !hasAddedUs && link === undefined && reservation === undefined) this.#peers.delete(peer);
   }
 
-  /** Whether the peer is at an address that our user named. */
+  /**
+   * Whether the peer is at one of the addresses that this node was asked to keep a link to, such as a bootstrap
+   * address.
+   */
   #isNamed(peer: PeerId): boolean {
     return [...this.#addressTargets.values()].some((addressTarget) => addressTarget.peer === peer);
   }

@@ -7,7 +7,7 @@ export interface PalLinkStatus {
   readonly link: 'direct' | 'carried' | 'none';
   /** How long the link has been up or down, as far as this node knows. Absent if there was no link yet. */
   readonly forSeconds?: number;
-  /** The next planned attempt. Absent if none is planned, or a dial is in progress. */
+  /** The next planned attempt to connect to the pal. Absent if none is planned, or while a dial is in progress. */
   readonly next?: {
     /**
      * dial: dial the pal. ask-friends: no address is known, so ask mutual pals for one. door: request a relay

@@ -84,8 +84,8 @@ export class ConnectionDriver {
   }
 
   /**
-   * Waits until `holds` returns true, the driver closes, or 10 s have passed. The node uses this to wait for a relay to
-   * grant it an address.
+   * Waits until the condition `holds` returns true, this `ConnectionDriver` is closed, or 10 s have passed. The node
+   * uses this to wait for a reservation at a relay, which gives it an address at which peers can dial it.
    */
   until(holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
@@ -155,8 +155,9 @@ export class ConnectionDriver {
     const opening = links.listenAtRelay(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
     const listening = await opening.catch((error: HearsayError) => error);
     if (listening instanceof HearsayError) {
-      // `HEARSAY_PORT_IN_USE` is no failure here: after a broken link the relay may answer two reservation requests,
-      // and the first answer has already opened the listener.
+      // `HEARSAY_PORT_IN_USE` here means that this node already listens through this relay, which is no failure. The
+      // request for a reservation is repeated after a broken link to the relay, and the relay may grant both requests.
+      // This method then runs twice, and the first call has already opened the listener.
       const isOpening = listening.code === 'HEARSAY_PORT_IN_USE';
       return isOpening
         ? undefined

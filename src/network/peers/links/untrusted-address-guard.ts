@@ -44,7 +44,7 @@ export interface DialGuardOptions {
   readonly discover: boolean;
   /** Whether our user added that peer. */
   isPal(peer: PeerId): boolean;
-  /** Whether we reached that peer at the address before, perhaps before a restart. */
+  /** Whether this node has connected to `peer` at `address` before, in this run or an earlier one. */
   hasWorked(peer: PeerId, address: string): boolean;
 }
 
@@ -69,7 +69,10 @@ export class UntrustedAddressGuard {
     this.#options = options;
   }
 
-  /** Trusts the hosts and private networks of addresses that the user named, or at which a pal was reached. */
+  /**
+   * Marks the hosts of these addresses as trusted for dialling, along with any private IP network, such as a home LAN,
+   * that they are on. Call it with addresses that the user supplied, or at which this node has reached a pal.
+   */
   named(addresses: readonly string[]): void {
     for (const address of addresses) {
       const { host } = parseAddress(address);
@@ -90,7 +93,8 @@ export class UntrustedAddressGuard {
   }
 
   /**
-   * Whether to dial an address that the user did not name, to reach `peer`. Pals may be dialled on private networks.
+   * Decides whether this node may dial `peer` at an address that was learned from other peers, and not given by the
+   * user. If `peer` is a pal, the address may be on any private IP network, such as a home LAN.
    */
   vet(peer: PeerId | undefined, address: string): Vetted {
     const { isPal, hasWorked, discover } = this.#options;
@@ -112,7 +116,10 @@ export class UntrustedAddressGuard {
       : { ok: false };
   }
 
-  /** Whether a stranger's address may be dialled now. A yes counts against the host's rate limit. */
+  /**
+   * Whether a stranger's address may be dialled now. If so, this call counts as one dial towards the limit on dials per
+   * minute to the hostname or IP address in it.
+   */
   take(address: string): boolean {
     const { host } = parseAddress(address);
     return isHarmless(address, host) && this.#allowsHost(host) && this.#take(this.#keyOf(address));
@@ -166,8 +173,9 @@ export class UntrustedAddressGuard {
  */
 function isHarmless(address: string, host: string): boolean {
   const { url, scheme } = parseAddress(address);
-  // The path of an `rtc://` or `libp2p://` address is never sent to the host, so it cannot forge a request. It holds
-  // the fingerprint of the listener's certificate, or a multiaddr.
+  // An attacker can use a URL's path to make this node send a chosen HTTP request to a private host (request forgery).
+  // That is impossible with an `rtc://` or `libp2p://` address, whose path is never sent to the host: it only holds the
+  // fingerprint of the listener's certificate, or a libp2p multiaddr.
   if (scheme === 'rtc' || scheme === 'libp2p') return true;
   const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
   return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;

@@ -124,8 +124,9 @@ const typed = z.object({ type: z.string() });
 export type RecordOf = (contact: OverlayContact) => Uint8Array | undefined;
 
 /**
- * Encodes an overlay message.
- * @returns `undefined` for a ForwardJoin whose joiner has no record, because no peer could dial it
+ * Encodes a HyParView message.
+ * @returns `undefined` for a ForwardJoin, the message that announces a joining node, if that node has no signed address
+ *   record, because no peer could dial it
  */
 export function encodeOverlay(given: OverlayMessage, recordOf: RecordOf): Uint8Array | undefined {
   const wire = onWire(given, recordOf);

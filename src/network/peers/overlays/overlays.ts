@@ -80,8 +80,8 @@ const TOPICS_PER_BUDGET = 100;
 const DISCONNECT_FACTOR = 10;
 
 /**
- * The name of the built-in source of facts that a local agent watches to join its topic's overlay, and to learn when
- * neighbours come and go.
+ * The name under which this node's agents can subscribe to the HyParView overlays, as if to another agent. Subscribing
+ * joins the overlay of the agent's topic, and the subscription then reports each neighbour that comes or goes.
  */
 export const OVERLAY = 'overlay';
 const EFFECT = 'overlay-effect';
@@ -167,9 +167,11 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Handles a local agent's watch of `/member/<topic>` or `/leaf/<topic>`, by which `withGossip` joins the topic's
-   * overlay in that role for as long as the watch lasts. The agent gets a fact whenever a neighbour comes or goes. In a
-   * browser, the answer waits for the HyParView code to load, and is a refusal if loading fails.
+   * Handles a local agent's subscription to the path `/member/<topic>` or `/leaf/<topic>`. While the subscription
+   * lasts, the node is in that topic's HyParView overlay, as a full member or as a leaf respectively. `withGossip`
+   * joins overlays in this way. The agent gets a fact whenever a neighbour comes or goes. A browser loads the HyParView
+   * code on demand, so there the subscription is accepted only once that code has loaded, and is refused if loading
+   * fails.
    */
   watch(path: string, watcher: LocalWatcher): () => void {
     if (this.#TopicOverlay === undefined) return this.#watchOnceLoaded(path, watcher);

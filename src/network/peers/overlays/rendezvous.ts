@@ -30,7 +30,10 @@ export interface RendezvousPort {
    * introductions.
    */
   send(peer: PeerId, strangers: readonly Uint8Array[] | undefined): void;
-  /** Asks a peer that another node introduced to become a neighbour, in each public topic of this node. */
+  /**
+   * Asks a peer, which another node has introduced through rendezvous, to become an overlay neighbour. It is asked for
+   * each public topic that this node has joined, and never for the topic of a group.
+   */
   meet(stranger: OverlayContact): void;
 }
 
@@ -69,9 +72,10 @@ export class Rendezvous {
   }
 
   /**
-   * Whether the peer has answered a request for introductions (Seek). Such a peer also remembers the Joins that it
-   * declined for unknown topics, and sends a request of its own if it opens one of them. So this node need not repeat
-   * its Join.
+   * Whether the peer has ever answered this node's request for introductions to other peers (a Seek). If so, this node
+   * need not repeat a HyParView Join that the peer declined because it was not in the topic. A peer that supports Seek
+   * also remembers such Joins while the link lasts, and asks this node to become its neighbour if it joins the topic
+   * later.
    */
   introduces(peer: PeerId): boolean {
     return this.#introducers.has(peer);
@@ -127,9 +131,9 @@ export class Rendezvous {
 
   readonly #seek = (): void => {
     if (!this.#port.isSeeking()) return;
-    // To ask all bootstrap nodes and pals for introductions again, forget which ones were asked. This must not happen
-    // any earlier, such as when the new request is scheduled: answers are accepted only from peers in `#asked`, and
-    // answers to the previous request may still arrive until now.
+    // Clear the set of bootstrap nodes and pals that were already asked to introduce other peers, so that the loop
+    // below asks all of them again. Do this only now, and not when the new request is scheduled: an answer is accepted
+    // only from a peer in that set, so clearing it sooner would reject late answers to the previous request.
     if (this.#isAnew) this.#asked.clear();
     this.#isAnew = false;
     for (const host of this.#port.hosts()) {

@@ -40,7 +40,10 @@ export interface TopicOverlayPort {
   readonly random: Random;
   /** The topic's address book: known members beyond HyParView's active and passive views. */
   readonly book: ContactBook;
-  /** Whether only those who were given the topic's name know it, as in a group. */
+  /**
+   * Whether the topic's name is a secret that only admitted members are given, as in a group. It is `false` for an open
+   * topic, which anybody may join.
+   */
   readonly isPrivate?: boolean;
   /** Monotonic time in ms. */
   now(): number;
@@ -50,11 +53,15 @@ export interface TopicOverlayPort {
   dial(contact: OverlayContact): Promise<void>;
   /** This overlay no longer needs the link to the peer. */
   released(peer: PeerId): void;
-  /** Peers with a link that may be in the topic: bootstrap nodes and pals. */
+  /**
+   * The bootstrap nodes and pals to which this node has a link now. They may be in the topic, so they are candidates
+   * for this node's HyParView Join.
+   */
   hosts(): readonly PeerId[];
   /**
-   * Whether the peer remembers the Joins that it declined for unknown topics, and sends a request of its own if it
-   * opens such a topic while the link lasts.
+   * Whether the peer is known to remember a HyParView Join that it declined because it had not opened the topic. If
+   * such a peer opens the topic while the link is still up, it asks this node to become its neighbour, so this node
+   * need not repeat the Join.
    */
   remembers(peer: PeerId): boolean;
   /** The peer as an overlay contact, with its newest address record. */
@@ -82,10 +89,10 @@ export class TopicOverlay {
    */
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
-   * The latest peers that declined a Join or Neighbor request because they do not know the topic. These outsiders must
-   * not learn whether this node has neighbours, so it does not switch to sending them a Join when its active view is
-   * empty. Otherwise an outsider could introduce some peer X, see that the Joins then stop, and conclude that X is a
-   * member of the topic.
+   * The latest peers that declined a Join or Neighbor request because they do not know the topic. Normally this node
+   * sends a peer a Join if it has no neighbours, and a Neighbor request otherwise. For these non-members it keeps to
+   * the Neighbor request, so that they cannot tell whether it has neighbours. If they could, one of them could
+   * introduce some peer X, see that this node then stops sending Joins, and conclude that X is a member of the topic.
    */
   readonly #outside = new Set<PeerId>();
   /**
@@ -95,8 +102,9 @@ export class TopicOverlay {
   readonly #lost = new Set<PeerId>();
   readonly #inputs: OverlayInput[] = [];
   /**
-   * The peers that became neighbours for the first time during the current HyParView step, if the topic's name is a
-   * secret, as in a group. Afterwards each is sent the contacts of known members that are not neighbours.
+   * The peers that became this node's neighbours for the first time while HyParView handled the current input. Once
+   * that input is handled, each is sent the address records of some members that are not this node's neighbours, so
+   * that it can find them without this node. Used only for topics whose name is secret, such as a group's.
    */
   readonly #newcomers: PeerId[] = [];
   #stepping = false;
@@ -110,7 +118,10 @@ export class TopicOverlay {
     return this.#core.activeView.length === 0;
   }
 
-  /** Whether we need the link to that peer. */
+  /**
+   * Whether this overlay needs the link to `peer`, because the peer is a neighbour in it, or a Join or Neighbor request
+   * to the peer is pending.
+   */
   uses(peer: PeerId): boolean {
     return this.#used.has(peer);
   }
@@ -133,7 +144,11 @@ export class TopicOverlay {
     keepNewest(this.#outside, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
   }
 
-  /** Replaces a neighbour that mostly sends rumors which fail the app's schema, or repeats itself. */
+  /**
+   * Drops a neighbour from the overlay, so that another peer can take its place. It is called if most of the
+   * neighbour's recent rumors failed the app's schema, or were duplicates of rumors that the same neighbour had already
+   * sent.
+   */
   dismiss(peer: PeerId): void {
     this.#step({ type: 'Dismissed', peer });
   }
@@ -339,8 +354,9 @@ export class TopicOverlay {
   }
 
   /**
-   * The members in the topic's address book that can be dialled. Removes the others from the book, except neighbours:
-   * after this node has slept, a neighbour's renewed address record may be about to arrive.
+   * Returns the known members of the topic for which this node has an address. Members without an address are removed
+   * from the topic's list of known members, unless they are neighbours: a neighbour's address record may have expired
+   * while this machine was suspended, and a renewed one may be about to arrive.
    */
   #known(): OverlayContact[] {
     const { book, isDialable, contactOf } = this.#port;

@@ -6,7 +6,11 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
 
-/** Receives a bulk transfer piece by piece. `form` is the sender's code for how the data is encrypted. */
+/**
+ * Receives the next piece of a large response from a peer, such as a file chunk.
+ * @param leftBytes how many bytes of the response are still to come
+ * @param form a number that identifies the cipher with which the sender encrypted the response
+ */
 export type PieceReceiver = (piece: Uint8Array, leftBytes: number, form: number) => void;
 
 /**
@@ -44,8 +48,9 @@ export class BulkTransfers {
   }
 
   /**
-   * Sends a large response, such as a file chunk, that the caller has already encrypted. `number` is the id that the
-   * peer chose for this transfer in its request.
+   * Sends a large response, such as a file chunk, that the caller has already encrypted.
+   * @param number the id that the peer chose for this transfer in its request
+   * @param form a one-byte code that tells the peer which cipher was used
    */
   send(to: PeerId, number: number, form: number, parts: readonly Uint8Array[]): void {
     const label = new Uint8Array(FORM_AT + 1);

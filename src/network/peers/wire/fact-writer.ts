@@ -21,7 +21,10 @@ export class FactWriter implements FactSink {
   /** The mark for which `#head`, the encoded header of facts, is cached. The mark hardly ever changes. */
   #mark: string | undefined;
   #head: Uint8Array = NONE;
-  /** The encoded header of Rumors messages. Built on first use, because most topics are quiet. */
+  /**
+   * The cached bytes that precede each frame of rumors sent to this subscriber: the message type and the subscription's
+   * number. They are encoded on first use, because most topics have little traffic.
+   */
   #rumorsHead: Uint8Array | undefined;
 
   /**

@@ -79,8 +79,9 @@ export class FlushBarriers {
   }
 
   /**
-   * Acknowledges the peer's Barrier message if it is time to: the events queued before it are processed, and this
-   * node's watches on the peer are answered.
+   * Acknowledges the peer's pending flush barrier, if there is one and two conditions hold: this node has processed all
+   * events that were queued before the barrier arrived, and the peer has accepted or refused every subscription request
+   * that this node has sent it.
    */
   check(peer: PeerId, session: PeerOpenRequests): void {
     const { asked } = session;

@@ -152,7 +152,11 @@ export function factHead(sub: number, mark: string): Uint8Array {
   return concat(head('Fact', sub), text(mark, 1));
 }
 
-/** The encoded header of every `Rumors` message to one subscriber. */
+/**
+ * Encodes the header of a `Rumors` message, the wire message that carries a frame of the flooding protocol to a
+ * subscriber. The header has only the message type and the subscription's number `sub`, so it is the same for every
+ * frame of one subscription.
+ */
 export function rumorsHead(sub: number): Uint8Array {
   return head('Rumors', sub);
 }

@@ -55,13 +55,17 @@ export class PeerOpenRequests {
   /** The flush barriers that this node sent and that have not completed, by number, oldest first. */
   readonly barriers: Map<number, OutgoingBarrier> = new Map();
   readonly subscribers: Map<number, Subscriber> = new Map();
-  /** Watches of the peer that we refused on this link. */
+  /**
+   * The peer's subscription requests that this node has refused on the current link, by subscription number. They are
+   * remembered so that this node can still accept them later, without the peer asking again.
+   */
   readonly refused: Map<number, WatchMessage> = new Map();
   /** Facts that wait for a congested link to the peer. Created with the peer's first subscription. */
   backlog: FactBacklog | undefined;
   /**
-   * The number of the peer's watches that are active or unanswered, for `maxWatchesPerPeer`. A watch that the peer has
-   * left still counts while it waits in an agent's queue.
+   * The number of the peer's subscriptions to local agents, both active ones and requests that await an answer. The
+   * limit `maxWatchesPerPeer` applies to it. If the peer unsubscribes while its request is still in an agent's event
+   * queue, the request counts until it has been handled.
    */
   watchesServed = 0;
   /** The peer's pokes that we have not answered yet. */
@@ -86,8 +90,9 @@ export class PeerOpenRequests {
    */
   isDraining = false;
   /**
-   * Whether this node has processed the events that were queued when the peer's latest flush barrier arrived. If so, it
-   * acknowledges the barrier as soon as the peer has answered all of this node's watches.
+   * Whether this node has processed all events that were in its queue when the peer's latest flush barrier arrived. The
+   * barrier is acknowledged once this is true and the peer has accepted or refused each subscription that this node has
+   * requested from it.
    */
   isDrained = false;
   #last: number;
@@ -111,8 +116,9 @@ export class PeerOpenRequests {
   }
 
   /**
-   * Whether no watch, poke or barrier is open in either direction. Watches of the peer that this node refused count as
-   * open: such a watch may arrive before the link is marked as up, and must be remembered in case it is accepted later.
+   * Whether no watch, poke or flush barrier is open in either direction, so that this object can be discarded if there
+   * is no link. A watch from the peer that this node refused counts as open, because it is reconsidered later and may
+   * then be accepted. It must not be discarded if it arrived on a new link before that link was recorded as up.
    */
   get isIdle(): boolean {
     const isAsking = this.watches.size + this.pokes.size + this.barriers.size > 0;

@@ -25,7 +25,10 @@ export interface MessageRouterPort {
   readonly clock: Clock;
   readonly limits: NodeLimits;
   readonly names: Pick<TopicNames, 'of' | 'read' | 'forget'>;
-  /** Keep a link to the peer, or stop doing so. Repeated for each new watch and poke while there is no link. */
+  /**
+   * Asks the connection manager to keep a link to the peer or, if `wanted` is false, withdraws that request. While the
+   * peer has no link, the router repeats the request for each new watch or poke that is addressed to the peer.
+   */
   want(peer: PeerId, wanted: boolean): void;
   /** The peer broke the protocol. */
   misbehaved(peer: PeerId, reason: string): void;
@@ -202,8 +205,9 @@ export class MessageRouter {
   }
 
   /**
-   * Re-evaluates the watches of a topic that this node has refused, from one peer or from all. A peer is told if its
-   * watch is now accepted, and hears nothing if it is refused again.
+   * Re-evaluates the subscription requests for a topic that this node has refused earlier: those of the peer `only`, or
+   * by default those of all peers. A peer is told if its request is now accepted, and hears nothing if it is refused
+   * again.
    */
   reconsider(topic: string, paths?: readonly string[], only?: PeerId): void {
     for (const peer of only === undefined ? [...this.#sessions.keys()] : [only]) {

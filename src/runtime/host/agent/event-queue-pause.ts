@@ -5,8 +5,8 @@
 import type { Clock } from '../../../base/clock.ts';
 
 /**
- * Callbacks for a pause of an agent's event queue, such as the wait for a handler's promise, that does not end
- * normally. `late` is called if the pause times out.
+ * An agent's event queue is paused while a handler's promise is pending or the agent restarts. These callbacks report
+ * that such a pause has timed out (`late`) or was cut short (`abandoned`).
  */
 export interface PauseEnd {
   late(): void;

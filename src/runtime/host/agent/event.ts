@@ -28,10 +28,11 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly watch?: Watch;
     }
   /**
-   * A received rumor. `from` is the sender, if it is known, and `isDiscreet` means that the sender must not be written
-   * to disk. `run` identifies the agent's incarnation when the rumor was queued, and changes at each restart. `done` is
-   * called once the agent has handled the rumor, before the commit; `isStuck` means that the rumor is a method call on
-   * a logged object, whose call log is full.
+   * Delivers a received rumor to the agent. `from` is the peer that sent it, if known. `isDiscreet` is true if that
+   * peer's id must not be written to disk, so that the rumor's author stays hidden. `run` identifies the agent's
+   * incarnation when the rumor was queued, and changes at each restart. `done` is called once the agent has handled the
+   * rumor, before the agent's changes are committed. Its argument `isStuck` is true if the rumor could not be applied,
+   * because it is a method call on a logged object whose call log has reached its size limit.
    */
   | {
       readonly handler: 'onRumor';
@@ -95,8 +96,9 @@ export function callHandler(agent: Agent, event: AgentInput, bowl: Bowl): Effect
 }
 
 /**
- * Whether a full queue may refuse the event. Replies to the agent's own requests are bounded by those requests, and
- * watches by `limits.maxWatchesPerPeer`.
+ * Whether the event may be refused when the agent's event queue is full. Replies to the agent's own requests and
+ * incoming watches are never refused, since their numbers are already limited: replies by the requests that the agent
+ * has made, and watches by `limits.maxWatchesPerPeer`.
  */
 export function isRefusable(event: AgentInput, our: PeerId): boolean {
   if (event.handler === 'onAgent') return event.sign.type === 'fact' && event.src !== our;

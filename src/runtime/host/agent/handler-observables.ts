@@ -17,8 +17,10 @@ export class HandlerObservables {
   }
 
   /**
-   * Subscribes to an Observable that a handler returned, until it ends, the subscriber whose watch caused it leaves, or
+   * Subscribes to an Observable that an agent's handler returned. The subscription lasts until the Observable ends or
    * {@link endAll} is called.
+   * @param subscriber if the handler was called for a new subscriber to the agent, that subscriber. When it leaves, the
+   *   subscription to the Observable ends too
    */
   follow(stream: Stream, subscriber: Subscriber | undefined, port: StreamPort): void {
     const subscription = new Subscription();

@@ -55,7 +55,10 @@ export interface RunnerPort extends BowlsPort {
   started(): void;
   /** Signals that the agent's state may have changed. One call may cover several events of the same commit. */
   changed(): void;
-  /** The agent restarts after a failed commit, so its watches and subscriptions end. {@link started} follows. */
+  /**
+   * Called when the agent begins to restart because its changes could not be written to disk. The host then ends the
+   * agent's subscriptions. {@link started} is called once the agent runs again.
+   */
   restarted(): void;
   /** The agent's state was reloaded from disk. */
   reloaded(state: SavedAgent | undefined): void;
@@ -86,8 +89,9 @@ export class AgentRunner {
   #run: object = {};
   #stopped = false;
   /**
-   * Set while {@link hold} suspends the agent so that its state can be read. No event is handled meanwhile. The value
-   * is the marker that `hold` put into the event queue to wait for all earlier events.
+   * Set while the method {@link hold} has suspended the agent so that a caller can read the agent's state. No event is
+   * handled meanwhile. `hold` suspends the agent by queueing a barrier event behind all earlier events, and this field
+   * is that barrier event.
    */
   #held: AgentInput | undefined;
   /** The remainder of this turn's time slice. */
@@ -379,7 +383,8 @@ export class AgentRunner {
         typeof emission === 'function' ? emission(this.#bowl(event.src, handler)) : emission,
         handler,
       );
-      // Publishing has side effects, so it must be the last step that can fail.
+      // Publishing appends the rumors to the topic's log at once, and the `catch` below would not undo that. So it must
+      // be the last step of this event that can throw.
       if (result.publish.length > 0) this.#port.publish(result.publish);
     } catch (error) {
       return this.#finishFailed(event, error);
@@ -391,8 +396,9 @@ export class AgentRunner {
   #finishFailed(event: AgentInput, error: unknown): void {
     const failure = agentFailed(this.name, handlerOf(event), error);
     const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
-    // A logged object needs every method call. If its log of calls has reached its size limit, the rumor that carries
-    // the call must not count as handled, so that it is delivered again after a restart.
+    // An object under `withGossip` is rebuilt by replaying a log of its method calls, so no call may be lost. If that
+    // log has reached its size limit, report the rumor that carries the call as unhandled, so that it is delivered
+    // again after a restart.
     if (event.handler === 'onRumor' && this.agent.wrapped !== undefined && isFull) event.done(true);
     else this.#finish(event, NOTHING, failure);
     if (event.handler === 'onInit' || event.handler === 'onLoad') return;
@@ -466,8 +472,8 @@ export class AgentRunner {
     this.#state.reload(state);
     this.#port.reloaded(state);
     const answer: EventCallback = (refused, error) => {
-      // Stop the agent for good if it failed to restart from its saved state, unless the disk failed again: then a
-      // newer restart is already under way.
+      // If the agent could not be restarted from its saved state, stop it for good. The exception is another failed
+      // write to the disk during this restart: that has already begun a further restart, and replaced `this.#run`.
       if (refused !== undefined && run === this.#run) this.#giveUp(error ?? refused);
     };
     this.#start(state, answer, false);

@@ -34,9 +34,10 @@ type PublishedReport = Extract<Report, { type: 'published' }>;
 /** The most rumors in one topic's log (our choice). */
 const MAX_RUMORS = 16_384;
 /**
- * Backpressure for an object under `withGossip`, which must miss no rumor: while more rumors than this wait for the
- * agent, this node sends no Acks. Each peer can still fill its flow-control window, and the remaining seven eighths of
- * the topic's log have room for the windows of seven peers.
+ * The backpressure threshold for an object under `withGossip`, which must miss no rumor. While more received rumors
+ * than this wait for delivery to the object, this node sends no Acks, so each peer stops sending once its flow-control
+ * window is full. The threshold is an eighth of the capacity of the topic's log, and so is one window. The log thus has
+ * room for a full window from each of seven peers before it evicts an undelivered rumor.
  */
 const MAX_UNHANDED: number = MAX_RUMORS / 8;
 /** The most bytes of a log's rumors that are cached in RAM (our choice). Older rumors are read from disk. */
@@ -44,9 +45,9 @@ const MAX_BYTES: number = 8 * 1024 * 1024;
 /** The delay before a failed write is retried (our choice). */
 const RETRY_MS = 1_000;
 /**
- * When the journal is truncated, one agent may copy the rumors that it or an offline pal has yet to receive to the
- * journal's end. The copies may take up this share of the bytes that the journal retains,
- * `limits.maxPayloadWindowBytes` (our choice).
+ * Before the journal drops its oldest segment, the rumors in it that an agent or an offline pal has yet to receive are
+ * appended to the journal again, so that they survive. The copies for one agent may take up this fraction of the
+ * journal's size limit, `limits.maxPayloadWindowBytes` (our choice).
  */
 const RETAINED_SHARE = 1 / 16;
 /**
@@ -66,9 +67,10 @@ const CHECKPOINT_EVERY: number = 2 * MAX_RUMORS;
 const CHECKPOINT_SHARE = 1 / 32;
 
 /**
- * Before the journal is truncated up to `position`, the rumors there that are still needed are copied to its end.
- * `numbers` lists the rumors left to copy. The state is `copying` until that list is empty, `writing` while the last
- * copies are being written, and then `done`.
+ * The progress of preparing to delete the journal's entries before `position`. The rumors among them that are still
+ * needed must first be appended to the journal again. `numbers` lists the rumors left to copy, by their sequence
+ * numbers in the topic's log. The state is `copying` until that list is empty, `writing` while the last copies are
+ * being written, and then `done`.
  */
 interface CopyForward {
   readonly position: number;
@@ -81,8 +83,9 @@ export class AgentRumors {
   readonly #exchange: Exchange<ReadRumor>;
   readonly #exchangePort: ExchangeIoAdapter;
   /**
-   * Reports for the app about rumors that it published. Each lists the rumor's recipients, and so waits here until they
-   * are known.
+   * Queued `published` notifications, each of which tells the app that one of its rumors went out, and to which peers.
+   * They wait here until the journal write is over and the rumors have been sent, because the recipients are known only
+   * then.
    */
   #published: PublishedReport[] = [];
   /** Callbacks that wait until the agent has handled all rumors up to `number`. */
@@ -190,9 +193,9 @@ export class AgentRumors {
   }
 
   /**
-   * Calls back once the agent has handled every rumor that is in the topic's log now. This node also sends its Acks for
-   * those rumors without the usual delay. `done` is called too if the agent cannot handle the rumors: it has not
-   * started, or it is a logged object whose log of calls has reached its size limit.
+   * Calls `done` once the agent has handled every rumor that is in the topic's log now. This node also acknowledges
+   * those rumors to their senders without the usual delay. `done` is called too if the agent cannot handle the rumors:
+   * it has not started, or it is a replicated object whose log of method calls has reached its size limit.
    */
   barrier(done: () => void): void {
     if (this.#exchange.expediteAcks()) this.#port.scheduleTurn();
@@ -319,10 +322,11 @@ export class AgentRumors {
   }
 
   /**
-   * Fixes the position in the topic's log at which a new subscription begins. Called just before the agent's `onWatch`
-   * runs, since more rumors may arrive until that event is on disk. A pal's subscription also includes the rumors that
-   * the agent has not handled yet. Any other peer's begins after the newest rumor, because the earlier ones may not be
-   * meant for that peer.
+   * Records the position in the topic's log from which a new subscriber will be sent rumors. Called just before the
+   * agent handles the subscription request in `onWatch`: sending starts only once the changes of that handler are on
+   * disk, and rumors that arrive meanwhile must not be skipped. A pal that the user added also gets the rumors that are
+   * already in the log, but that the local agent has not handled yet. Any other peer gets only rumors that are appended
+   * from now on, because the earlier ones may not be meant for that peer.
    */
   admit(subscriber: Subscriber): void {
     const exchange = this.#exchange;
@@ -402,9 +406,10 @@ export class AgentRumors {
     if (rumors.length === 0 && !isHandedOn) return;
     const { name } = this.#port.runner;
     if (rumors.length > 0) {
-      // Before the journal is truncated, the rumors that the agent or a pal still needs are copied to its end. If none
-      // is left to copy, this write has the last copies, and truncation must wait for it. That does not hold for the
-      // retry of a failed write, which contains only the entries of the failed one.
+      // Before old journal segments are deleted, the rumors in them that the agent or a pal still needs are appended to
+      // the journal again. If no such rumor is left to append, this write contains the last of them, so record that the
+      // deletion can go ahead once this write succeeds. A retry of a failed write is excluded: it repeats only the
+      // failed entries, and so may lack the last of those rumors.
       if (this.#copyForward?.state === 'copying' && this.#copyForward.numbers.length === 0 && !this.#hasFailed)
         this.#copyForward.state = 'writing';
       this.#isWriting = true;
@@ -420,8 +425,9 @@ export class AgentRumors {
   }
 
   /**
-   * For an agent that stores no rumors, this method stands in for writing them to the journal. Once the events that
-   * published the new rumors are on disk, it marks the rumors as written, which allows them to be sent.
+   * Replaces the journal write for an agent that does not store its rumors on disk. A rumor may be sent only once it is
+   * marked as written, so this method waits until the agent's other changes are on disk, and then marks the new rumors
+   * as written.
    */
   #passThrough(isNew: boolean): void {
     if (!isNew) return;
@@ -440,9 +446,9 @@ export class AgentRumors {
         this.#copyForward.state = 'done';
         this.#port.scheduleTurn();
       }
-      // Send the rumors now, not in the next turn. An event that published one of them is in the same journal record,
-      // so the app is told right after this callback that the event was committed. By then the app must be able to look
-      // up the rumor's recipients.
+      // Send the newly written rumors now, not in the next turn. If the app published one of them, its call was
+      // committed in the same journal write, and the app learns of that commit right after this method returns. It may
+      // then ask which peers the rumor was sent to, so the sending must come first.
       this.serve();
     } else {
       this.#exchange.failed();
@@ -485,7 +491,8 @@ export class AgentRumors {
   #complete({ type, rumor }: PublishedReport): Report {
     const sent: PeerId[] = [];
     const refused = [...rumor.refused];
-    // With proxy passing, the rumor may not be in the topic's log yet, because it leaves after a delay.
+    // The peers that got the rumor are known only once it is in the topic's log. With proxy passing, a new rumor enters
+    // the log after a delay, so until then, list the peers that are expected to get it.
     const peers = this.routeOf(rumor.id)?.peers ?? (rumor.known ? [] : this.waitingFor());
     for (const { peer, state } of peers) {
       if (state === 'sent' || state === 'has') sent.push(peer);

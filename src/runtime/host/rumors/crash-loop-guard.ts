@@ -23,8 +23,9 @@ export class CrashLoopGuard {
   readonly #noteKey: string;
   #note: Promise<Note | undefined> | undefined;
   /**
-   * The rumor or timer being delivered, with its crash count from before the delivery. A clean stop writes that count
-   * back to disk, since the interrupted delivery was no crash.
+   * The rumor or timer being delivered, with the number of times that the process has died while delivering it. Before
+   * a delivery, that number plus one is written to disk, in case the process dies again. A clean shutdown during the
+   * delivery is no crash, so it writes the number from this field back.
    */
   #current: Note | undefined;
   #isStopped = false;
@@ -45,8 +46,9 @@ export class CrashLoopGuard {
   async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
-    // The disk records how often the process has died while delivering a rumor or timer. Without such a count, assume
-    // one crash, since the previous process ended during or before this delivery.
+    // A counter on disk records how often the process has died while delivering one rumor or timer. If there is no
+    // counter for the one being delivered now, assume one crash, since the previous process ended before it had
+    // finished delivering it.
     const crashes = note?.key === key ? note.crashes : 1;
     if (crashes >= MAX_CRASHES) return setAside(crashes);
     this.#current = { key, crashes };

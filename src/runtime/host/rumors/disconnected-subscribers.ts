@@ -1,4 +1,7 @@
-/** Remembers subscribers whose link broke with rumors unacknowledged, so that closing can report them. Sans-I/O. */
+/**
+ * Remembers the subscribers whose link broke before they had acknowledged all rumors, so that a shutdown can report
+ * those rumors as undelivered. Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 

@@ -21,7 +21,10 @@ export interface AgentRumorsPort {
   readonly keepsRumors: boolean;
   /** Forwarded rumors of this many bytes or more are offered before they are sent. */
   readonly offerFromBytes: number;
-  /** Requests a turn for the agent. */
+  /**
+   * Schedules the agent for the next turn of the event loop, in which it handles its queued events, writes its changes
+   * to the journal and sends its rumors.
+   */
   scheduleTurn(): void;
   /** Whether rumors are retained for the peer while it is offline, which holds for a pal that the user added. */
   isTarget(peer: PeerId): boolean;
@@ -34,8 +37,8 @@ export interface AgentRumorsPort {
   /** Reports neighbours that forward almost nothing, longest-known first, so that the overlay can replace one. */
   silent(peers: readonly PeerId[]): void;
   /**
-   * Whether the app subscribes to reports of its rumors, such as `published$`. If not, the recipients of a published
-   * rumor need not be listed, which would cost a pass over all peers.
+   * Whether the app subscribes to any of the streams that notify it of each rumor: `published$`, `received$` or
+   * `relayed$`. If not, the recipients of a published rumor need not be listed, which would cost a pass over all peers.
    */
   isFollowed(): boolean;
   report(report: Report): void;
@@ -52,15 +55,17 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
    */
   replayUntil = 0;
   /**
-   * True if the last delivered rumor was a method call on a logged object whose log of calls is full. That rumor and
-   * all subsequent ones wait for the next start, in the journal or at their senders.
+   * True if delivery of rumors to the agent has stopped. This happens when the agent is an object under `withGossip`
+   * that logs its method calls, and a rumor carries a call that no longer fits within that log's size limit. That rumor
+   * and all later ones stay in the journal or with their senders until the agent restarts.
    */
   isStuck = false;
   readonly #port: AgentRumorsPort;
   #lagged = 0;
   /**
-   * `#isDone`: the agent has handled the last delivered rumor. `#isLate`: `deliver` returned before that happened, so
-   * the exchange is waiting to be told when the agent finishes.
+   * Two flags that tell whether the agent handles a rumor synchronously. `#isDone` is set when the agent has finished
+   * with the rumor that the method `deliver` last passed to it. `#isLate` is set when `deliver` returns. If the agent
+   * finishes only after that, the exchange is waiting for it, and must be notified before it delivers the next rumor.
    */
   #isDone = false;
   #isLate = false;
@@ -126,9 +131,9 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
 
   #stuck(): void {
     this.isStuck = true;
-    // A rumor from before a restart is counted on disk, in advance, as having crashed the process. Clear that count:
-    // this rumor stays undelivered only because it is a call on a logged object whose log of calls has reached its size
-    // limit.
+    // Before it delivers a rumor that is left over from before a restart, the node increments a crash counter on disk,
+    // so that a rumor that keeps crashing the process is eventually skipped. Clear that counter, since this delivery
+    // caused no crash. It failed only because the rumor is a method call on a replicated object whose call log is full.
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
@@ -180,8 +185,8 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   }
 
   /**
-   * Reports how many rumors were evicted from the topic's log since the last report before the agent, being too slow,
-   * had received them.
+   * Emits a `lagged` event if the agent has missed rumors since the last call, with their number. An agent misses a
+   * rumor if it is so slow that the rumor is evicted from the topic's log before the agent has received it.
    */
   reportLag(): void {
     if (this.#lagged > 0)

@@ -31,9 +31,10 @@ export class AgentState {
   #saved: SavedValuesView;
 
   /**
-   * @param fire called when a timer is due. Before running the agent's `onWake`, check with {@link wake} that the timer
-   *   was not replaced or cancelled meanwhile
-   * @param ended called for each event once its commit has succeeded or failed. See {@link TurnCommitBatcher}
+   * @param fire called when one of the agent's timers is due. The agent may replace or cancel that timer before its
+   *   `onWake` handler gets to run, so check with {@link wake} just before running the handler
+   * @param ended called once an event's changes are on disk, or with an error if writing them failed. It may be skipped
+   *   for an event that has no callback and sends nothing. See {@link TurnCommitBatcher}
    */
   constructor(
     name: string,
@@ -61,7 +62,7 @@ export class AgentState {
     return this.#commits.isFull;
   }
 
-  /** Whether any event waits for the disk. */
+  /** Whether the agent has handled any event that is still waiting for a write to the journal to complete. */
   get isWriting(): boolean {
     return this.#commits.isWriting;
   }
@@ -115,10 +116,10 @@ export class AgentState {
   }
 
   /**
-   * Restores the saved timers.
-   * @param hold if true, overdue timers do not fire until the caller passes each to {@link fire}. The timers of
-   *   wrappers such as `withGossip` are exempt
-   * @returns the wires of the timers that were held back, in order
+   * Restores the agent's saved timers.
+   * @param hold if true, timers that are already overdue do not fire until the caller passes each to {@link fire}.
+   *   Timers that a wrapper such as `withGossip` set for its own use are never held back
+   * @returns the names (wires) of the timers that were held back, earliest due time first
    */
   startTimers(state: SavedAgent | undefined, hold: boolean): readonly string[] {
     const nowMs = this.#port.clock.now();

@@ -7,7 +7,7 @@ import type { Remembered, ValueChange, TimerChange } from '../../../store/store.
 
 export type OutgoingEffect =
   FactEffect | Extract<Effect, { type: 'answer' | 'kick' | 'poke' | 'watch' | 'leave' | 'reconsider' | 'relay' }>;
-/** Effects that wait until their event is on disk. */
+/** The effects of an agent's handler that are performed only after the state changes of the same event are on disk. */
 export type LaterEffect = OutgoingEffect | Extract<Effect, { type: 'deliver' | 'report' }>;
 
 export interface Transaction {

@@ -11,13 +11,15 @@ import type { AgentInput, EndedEvent } from '../agent/event.ts';
 interface Batch {
   /**
    * The events that have a callback to call or messages to send once this batch, the changes of one turn, is on disk.
-   * The batch's first event from each run of the agent is always included, so that a failed write is noticed and
+   * The batch's first event is listed even if it has neither, and so is the first event after each restart of the
+   * agent. A failed write is reported only to the listed events, so this ensures that the failure is noticed and
    * restarts the agent.
    */
   readonly events: EndedEvent[];
   /**
-   * The number of all events in the batch. `events` lists only those that have something to do after the commit, such
-   * as a callback to call or messages to send.
+   * The number of the agent's events in this batch, which is one write to the journal. It can exceed the length of the
+   * batch's `events` list, which omits most events that have no callback to call and no messages to send after the
+   * write.
    */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
@@ -36,7 +38,10 @@ export class TurnCommitBatcher {
   readonly #keepsRumors: boolean;
   readonly #ended: (event: EndedEvent, error: Error | undefined) => void;
   readonly #report: (report: CountReport) => void;
-  /** The batch that collects events until the next {@link write}. */
+  /**
+   * Collects the agent's handled events and their state changes, until {@link write} appends the changes to the journal
+   * together.
+   */
   #open: Batch | undefined;
   /** The batches that were appended to the journal and are not on disk yet, in order. */
   readonly #written: Batch[] = [];
@@ -45,10 +50,11 @@ export class TurnCommitBatcher {
   #events = 0;
 
   /**
-   * @param keepsRumors whether rumor ids are added to the seen-set on disk
-   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. It is not
-   *   called for an event that has no callback and sends nothing, except for the first event of each write and the
-   *   first since the agent restarted, so that every failed write is noticed
+   * @param keepsRumors whether the ids of the agent's rumors are added to the seen-set on disk
+   * @param ended reports the outcome of the agent's events, in order: it is called once an event's changes are on disk,
+   *   or with an error if the write failed. It may be skipped for an event that sends no messages and whose result no
+   *   caller awaits. But it is always called for the first event of each write, and for the first event after a restart
+   *   of the agent, so that every failed write is noticed
    */
   constructor(
     agent: string,
@@ -78,7 +84,10 @@ export class TurnCommitBatcher {
     return this.#events > 0;
   }
 
-  /** Adds an event to the next {@link write}. An event without changes only waits for the events before it. */
+  /**
+   * Adds an event that the agent has handled to the batch that the next {@link write} commits to disk. An event that
+   * changed no persistent state needs no write of its own, and completes as soon as all earlier events are on disk.
+   */
   commit(ended: EndedEvent): void {
     const isChange = this.#isChange(ended);
     let batch = this.#open ?? (isChange ? undefined : this.#written.at(-1));

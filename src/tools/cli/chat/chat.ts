@@ -147,7 +147,10 @@ class ChatSession {
   #isOk = true;
   #hasSent = false;
 
-  /** @param waitMs if standard input is a pipe, how long its first line is held back until another member is online */
+  /**
+   * @param waitMs the longest time, in ms, that the chat waits for another member to come online before it sends the
+   *   first line of input. It waits only if standard input is piped, because the command exits when that input ends
+   */
   constructor(
     group: ChatGroup,
     addresses: readonly string[],

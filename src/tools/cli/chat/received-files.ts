@@ -8,8 +8,9 @@ import type { ChatGroup } from '../../../node/control/chat-command-group-api.ts'
 import { payloadText } from '../../../base/util/format-payload-for-display.ts';
 
 /**
- * The most unsaved attachments that the chat remembers for `/save`. If a file's name is taken, `/save` appends a
- * number, and tries up to `MAX_NAMES` of them. Both are our choice.
+ * Limits of the chat command `/save`, which writes received attachments to disk (both our choice). `MAX_FILES` is the
+ * most unsaved attachments that the chat remembers. `MAX_NAMES` is the most file names that `/save` tries for one
+ * attachment: if a file of that name exists, it adds a number to the name and tries again.
  */
 const MAX_FILES = 100;
 const MAX_NAMES = 1_000;
@@ -70,7 +71,8 @@ export class ReceivedFiles {
     };
     const missing: Attachment[] = [];
     await forEachLimited(files, async (file) => {
-      // A running node of an earlier release may not know the `has-file` request.
+      // Ask the running node, over its control socket, whether it has the whole file. A node of an earlier release may
+      // not support that request, so an error is treated as "not downloaded yet".
       if (await this.#group.has(file).catch(() => false)) await save(file);
       else missing.push(file);
     });

@@ -82,9 +82,10 @@ export class RoleCommands {
   }
 
   /**
-   * Hands the group over to `person`, or takes it over if there is none. It asks first, and once more if members are
-   * offline who may know of other roles.
-   * @param asked the command that awaited confirmation
+   * Makes `person` the group's owner. Without `person`, proposes to the members that the user become the owner. The
+   * user must first confirm by repeating the chat command. A second confirmation is needed if some members are offline,
+   * since role changes that only they have seen would be lost.
+   * @param asked identifies the chat command that the user was just asked to confirm, if any
    */
   async #changeOwner(asked: string | undefined, warning: string, person?: string): Promise<string> {
     const about = person === undefined ? 'takeover' : `owner${person}`;

@@ -17,7 +17,10 @@ import type { Terminal } from '../terminal-output.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
 
-/** The settings of `hearsay up` that are not part of the gossip config. `config get` prints one only if it is named. */
+/**
+ * The settings of the CLI command `hearsay up` that are not part of the gossip config. `hearsay config get` omits them
+ * when it prints all settings, and prints one only on request, as in `hearsay config get period`.
+ */
 const UP_FIELDS: readonly string[] = ['period', 'update', 'connect'];
 
 const LABEL = 'label:';

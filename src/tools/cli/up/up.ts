@@ -195,9 +195,10 @@ class UpSession {
   }
 
   /**
-   * Builds the peer exchange by which nodes with `--update-all` learn each other's peers, to connect to all of them.
-   * The node reveals peers only if `tell` is `anybody`, and only peers of the topic. It hides its pals, except those
-   * that `--connect` added.
+   * Builds the callbacks for peer exchange: a node started with the command-line option `--update-all` asks its peers
+   * for the addresses of their peers, and connects to those too. This node reveals addresses only if its `tell` policy
+   * is `anybody`, and only those of linked peers that share the topic. It does not reveal the peers that it has added
+   * as pals, except those that were added automatically because the option `--connect` named their address.
    */
   #peerLists(app: GossipApp<TopicMarks>): PeerLists {
     const [node, dialling] = [this.#node, this.#dialling];

@@ -74,10 +74,10 @@ export class DeliveryLog {
   }
 
   /**
-   * Notes that a message was sent now, unless it is known already. Its delays are measured from this time. The first
-   * publication or receipt at any node counts as the sending. Publications alone would mislead: with proxy passing a
-   * proxy publishes the message a second time, and a message that an app sends only to a new subscriber is never
-   * published.
+   * Records the current time as a message's send time, from which its delivery delays are measured, unless it has one
+   * already. The send time is thus when any node first publishes or receives the message. Receiving counts because a
+   * message that an app sends only to one new subscriber is never published. Only the first time counts because, with
+   * proxy passing, another node publishes the message again.
    */
   #sent(id: string, data: unknown, hops?: number): TrackedMessage {
     const tracked = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, deliveries: [] };

@@ -42,7 +42,10 @@ export class LinkNetwork {
   }
 }
 
-/** One end of a link. Both ends share one `wire` token, which tells this link from earlier ones between the pair. */
+/**
+ * One end of a simulated link. Both ends hold the same object in the field `wire`. Each new link gets a new object, so
+ * comparing it tells this link from an earlier one between the same two nodes.
+ */
 interface LinkEnd {
   readonly other: SimulatedLinks;
   readonly wire: object;

@@ -25,7 +25,7 @@ export interface SimulateAppOptions<App extends MessageSource> {
 
 /** A running simulation of your app, with one real node for each person. Virtual time passes only when you let it. */
 export interface Simulation<App extends MessageSource> extends AsyncDisposable {
-  /** The result of your `run` for each person. */
+  /** Each person's app, by the person's index: the value returned by the `run` callback in the simulation's options. */
   readonly apps: readonly App[];
   /**
    * Lets virtual time pass: timers fire, and messages arrive.

@@ -97,8 +97,9 @@ export class VirtualTime {
 }
 
 /**
- * The number of simulations in this process that are waiting for their nodes to become idle. Each has one pending
- * immediate, which must not be mistaken for a node's work.
+ * The number of simulations in this process that are waiting for their nodes to become idle. A simulation detects that
+ * by counting the process's pending `setImmediate` callbacks. Each waiting simulation polls with one such callback of
+ * its own, which must not be counted as a node's work.
  */
 let waiting = 0;
 

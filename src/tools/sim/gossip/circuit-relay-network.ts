@@ -11,7 +11,10 @@ import { DiscreteEventQueue } from '../event-queue.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import type { FriendGraph } from './friend-graph-models.ts';
 
-/** The duration of each of a reservation's three steps: request, reply and connection. */
+/**
+ * The simulated network latency, in ms. Making a reservation at a relay takes three times as long: for the request, for
+ * the relay's reply, and for opening a connection to the relay.
+ */
 const LATENCY_MS = 50;
 
 interface RelayNode {
@@ -76,7 +79,10 @@ export class CircuitRelayNetwork {
     }
   }
 
-  /** The remaining nodes at which at least one friend holds a relay reservation. */
+  /**
+   * The nodes that act as a circuit relay for at least one friend (the friend has a reservation there), excluding nodes
+   * that have left the simulated network.
+   */
   get relays(): readonly NodeIndex[] {
     return [...this.#nodes.keys()].filter((node) => this.reservationsAt(node) > 0 && !this.#nodes[node]!.hasLeft);
   }

@@ -13,8 +13,9 @@ export interface Adversary {
   /** All links of the network. The colluding nodes that try to identify authors know them. */
   readonly links: FriendGraph;
   /**
-   * True with `pass: 'stem'`, where an author always hands a rumor to a proxy. The colluding nodes that try to identify
-   * the author then suspect the neighbours of the node that began the flood, instead of that node.
+   * True if the simulated nodes use the option `pass: 'stem'`, with which an author never floods its own rumor, but
+   * always passes it to a neighbour first. Attackers that try to identify the author then suspect the neighbours of the
+   * node that began the flood, instead of that node.
    */
   readonly stems: boolean;
 }

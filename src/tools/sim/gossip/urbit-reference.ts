@@ -31,7 +31,10 @@ export interface NodeSetup {
 export class UrbitReference {
   readonly #self: NodeSetup;
   readonly #circle: HearTellPeerPolicy;
-  /** The rumors delivered to the agent. `#shared` has those published or forwarded. Neither set is ever pruned. */
+  /**
+   * The ids of the rumors that this node's app has published or received, for deduplication. The next field, `#shared`,
+   * has the ids of the rumors that this node has sent to its subscribers. Neither set is ever pruned.
+   */
   readonly #memory: Set<RumorId> = new Set();
   readonly #shared: Set<RumorId> = new Set();
   readonly #passed: Map<RumorId, PassedRumor> = new Map();

@@ -23,16 +23,19 @@ export interface RemovalFigures {
   readonly lost: number;
   readonly expected: number;
   /**
-   * Results of a second run, in which the keeper colludes with the removed member. `readWithHelp` counts the messages
-   * that the removed member reads, although their authors knew of the removal. `lateWithHelp` counts the deliveries
-   * missing before all members sync directly at the end of the run, and `lostWithHelp` those still missing afterwards.
+   * The simulation of a removed member's attack runs twice: with an honest keeper, and with a keeper that colludes with
+   * the removed member. These three fields are results of the latter run. `readWithHelp` counts the messages that the
+   * removed member can read, although their authors knew of the removal. `lateWithHelp` counts the deliveries (one
+   * message to one remaining member) that are missing after the members have synced only through the keeper.
+   * `lostWithHelp` counts those still missing after the members finally sync directly with each other.
    */
   readonly readWithHelp: number;
   readonly lostWithHelp: number;
   readonly lateWithHelp: number;
   /**
-   * In the run whose keeper colludes with the removed member: the share of members whose `events$` warned that the
-   * keeper loses data.
+   * The share of the remaining members whose apps got a warning that the keeper has lost data. It is measured in the
+   * scenario's second simulation, in which the keeper helps the removed member by repeatedly rolling back to its state
+   * before the removal.
    */
   readonly warnedShare: number;
 }

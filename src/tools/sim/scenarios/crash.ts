@@ -15,8 +15,9 @@ export interface Crash {
   /** Share of the surviving nodes that the first message after the crash reaches. */
   readonly reliabilityFirst: number;
   /**
-   * Cycles (shuffle intervals) until 99.99 % of the survivors are connected again. 0: before the first message. `null`:
-   * not within 50 cycles.
+   * The time after the crash, in HyParView shuffle intervals, until 99.99 % of the surviving nodes are connected again.
+   * It is 0 if they already are when the first test message is sent, 5 s after the crash, and `null` if they still are
+   * not after 50 intervals.
    */
   readonly cyclesToHeal: number | null;
 }
@@ -32,7 +33,10 @@ const SETTLE_CYCLES = 50;
  * passive view of dead peers.
  */
 const FIRST_MESSAGE_MS = 5_000;
-/** All test messages are sent within this time: far less than a shuffle interval, as in the HyParView paper. */
+/**
+ * The period over which the test messages after a simulated crash are sent, in ms. As in the HyParView paper, it is far
+ * shorter than the interval at which nodes exchange samples of their views (a shuffle).
+ */
 const MESSAGES_MS = 10_000;
 const MAX_HEAL_CYCLES = 50;
 const HEALED_SHARE = 0.9999;

@@ -16,7 +16,10 @@ import type { ScenarioOptions } from './scenario-setup.ts';
 const SETTLE_CYCLES = 10;
 
 export interface Topology extends Required<Pick<GossipNetworkOptions, 'targets' | 'neighbors'>> {
-  /** The union of pals and overlay neighbours. */
+  /**
+   * The graph of all links in the simulated network: each node is adjacent to its pals, and to its neighbours in the
+   * HyParView overlay.
+   */
   readonly links: FriendGraph;
   /**
    * The value of `hear` and `tell` under which a node gossips with all its peers in this topology: `anybody` if there

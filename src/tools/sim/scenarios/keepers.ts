@@ -38,8 +38,8 @@ export interface KeepersFigures {
    */
   readonly anyHourTwoDaysShare: number;
   /**
-   * How often a member received a message a second time. `lost` counts the messages that never reached a member,
-   * although a keeper was always online.
+   * The number of duplicate deliveries of a message to a member in the simulation. The next field, `lost`, is the
+   * number of expected deliveries that never happened, in the runs that have an always-online keeper.
    */
   readonly repeated: number;
   readonly lost: number;

@@ -32,8 +32,10 @@ export interface PassFigures {
   readonly recall: number;
   readonly precision: number;
   /**
-   * Share of the rumors whose author the colluding nodes (spies) identify if they leave each other out of their lists
-   * of suspects. `sharperPrecision` is the precision of those guesses.
+   * The share of rumors whose author is guessed correctly by colluding nodes (spies) that know the topology. For each
+   * rumor, the spies list the nodes that could have written it, strike out all spies, and pick one of the rest at
+   * random. The next field, `sharperPrecision`, is the precision of the same guesses: it is lower if the spies also
+   * blame an author for the rumors of others.
    */
   readonly sharperRecall: number;
   readonly sharperPrecision: number;
@@ -93,8 +95,8 @@ const LINKED_APART_MS = 1_000;
  */
 const SETTLE_MS = 240_000;
 /**
- * The most rumors that are published before the simulation waits for them to spread, and frees their records, which
- * bounds memory.
+ * The most rumors that the simulation publishes in one batch. After each batch it waits for the rumors to spread, and
+ * the simulated network then stops tracking them, which bounds its memory use.
  */
 const BATCH = 1_000;
 /**

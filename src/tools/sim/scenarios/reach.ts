@@ -19,8 +19,9 @@ export interface ReachFigures {
   /** Copies of a rumor that were sent with the payload, per node within `hops` of the author. */
   readonly payloadCopiesPerNode: number;
   /**
-   * The baseline: copies per node in a flood over equally slow links. There every first copy takes a shortest path, so
-   * no flood needs fewer.
+   * The baseline for comparison: the copies of a rumor that an ideal flood would send, per node within the author's hop
+   * limit. In that flood all links have the same latency, so each node first gets the rumor by a shortest path, and
+   * forwards it at most once. No flood needs fewer copies.
    */
   readonly floodCopiesPerNode: number;
   /** Announcements of a rumor, which are sent without its payload, per node within `hops` links of the author. */

@@ -36,7 +36,10 @@ const FIRST_TALK_MS = 25_000;
  * like an answer.
  */
 const ANSWER_MS = 3_500;
-/** The most entries in the map that records, for each demo peer that may answer, who first sent it each message. */
+/**
+ * Some of the demo's scripted peers reply to the user's messages, and may name the peer that forwarded the message to
+ * them. This is the most such forwarders that the demo remembers, counting one for each scripted peer and message.
+ */
 const MAX_SENDERS = 500;
 
 interface DemoPeer {

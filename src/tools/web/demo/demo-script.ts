@@ -38,7 +38,10 @@ export const SCRIPT: readonly (readonly [DemoName, string])[] = [
   ['eve', 'Soup at mine tonight. Bring a bowl'],
 ];
 
-/** The peers that may answer the user, the farthest first. */
+/**
+ * The demo's scripted peers that may reply to a message of the user, ordered by their distance from the user in the
+ * friend graph, farthest first. The first in this list that has received the message replies.
+ */
 export const RESPONDERS: readonly DemoName[] = ['lou', 'ned', 'kim', 'ida', 'jon', 'fay', 'eve', 'cat', 'bob', 'dan'];
 
 const TO_QUESTIONS = [

@@ -12,8 +12,8 @@ const SEEN = 'seen';
 const MAX_TITLE = 60;
 
 /**
- * The groups that the page lists: all but those that it created for an invite and that have no other member. The demo
- * has none.
+ * The groups that the page lists as conversations. A group that the page created automatically for an invite is hidden
+ * while the user is its only member. In the demo, the list is always empty.
  */
 export const conversations: ReadonlySignal<readonly GroupView[]> = computed(() =>
   demoGraph.value === undefined

@@ -77,7 +77,10 @@ const names = computed(() => {
 });
 const MAX_ACTIVITY = 200;
 const MAX_ROUND_TRIPS = 30;
-/** A message of the user that is younger than this counts as just sent, so the graph shows it at once. */
+/**
+ * The page's friend graph animates the path of one message at a time. A message that the user sent less than this many
+ * ms ago replaces the current animation at once.
+ */
 const NOW_MS = 2_000;
 
 /** Finds the person who owns a device. */

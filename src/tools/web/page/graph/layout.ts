@@ -112,8 +112,9 @@ function spotsOf(
   const spots = new Map<string, Spot>();
   const put = (one: string, from: number, to: number): void => {
     const ring = ringOf.get(one)!;
-    // A person stands in the middle of their share of the ring (the arc of people at one distance from the user), which
-    // would leave a gap at both ends of the arc. Scale the positions up to close those gaps.
+    // People at the same distance from the user are drawn on one arc, whose positions run from -1 to 1. Each person
+    // stands in the middle of their own interval of that arc, `from` to `to`, which would leave both ends of the arc
+    // empty. Scale the positions up to use the whole arc.
     const across = Math.max(-1, Math.min(1, ((from + to) / 2) * (1 + 1 / leaves)));
     spots.set(one, { ...place(ring, ring === 0 ? 0 : across), ring });
     let next = from;
@@ -154,8 +155,8 @@ function wavesOf(
     const points = Array.from({ length: 33 }, (_each, point) => place(index + 1 + BETWEEN, (point / 16 - 1) * 2));
     const line = points.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
     const middle = place(index + 1 + BETWEEN, 0);
-    // Each ring of people around the user gets an outline. Omit the outline if it lies outside the drawing area, as
-    // that of the outermost ring may.
+    // The friend graph is drawn as concentric rings around the user, one for each hop of distance, and each ring gets
+    // an outline. Omit an outline that lies outside the drawing area, which can happen to the outermost one.
     const path = (isDown ? middle.y > height : middle.x > width)
       ? ''
       : isDown

@@ -57,9 +57,9 @@ function displayMs(): number {
 }
 
 /**
- * Replaces the page's records of message transmissions from peer to peer with those that the node has just sent as part
- * of its full state.
- * @param practises whether the demo is running
+ * The page animates how each message spread, from a record of its transmissions from peer to peer. This replaces those
+ * records for all messages. Call it when the node has sent the page a complete snapshot of the data to display.
+ * @param practises whether the demo is running, in which each message stays on screen longer
  */
 export function reset(hops: readonly HopView[], practises: boolean): void {
   isPractice = practises;
@@ -77,8 +77,8 @@ export function hopped(hop: HopView, isOpen: boolean): void {
   if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
-  // In the demo, the message that follows the user's own is a pretend friend's reply to it. The graph keeps showing
-  // that reply, and later messages do not replace it.
+  // In the demo, if the graph is showing a message that the user has just sent, the next new message is a scripted
+  // friend's reply to it. Pin that reply, so that later messages do not replace it in the graph.
   const isAnswer = isPractice && isOurs;
   next = setTimeout(() => !isHeld.value && show(hop.message, isAnswer), Math.max(0, shownUntil - Date.now()));
 }

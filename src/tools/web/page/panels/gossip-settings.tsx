@@ -1,4 +1,7 @@
-/** The gossip config as an editable sentence. Each change applies at once. */
+/**
+ * The web page's panel for the gossip settings `hops`, `tell` and `hear`. It shows them as English text with a
+ * drop-down for each setting, and applies each change immediately.
+ */
 import type { VNode } from 'preact';
 import type { Whos } from '../../../../wrapper/config.ts';
 import { attempt, config } from '../state.ts';

@@ -147,8 +147,8 @@ function reasonsIn(fates: readonly DeliveryView[]): readonly (readonly [Delivery
 }
 
 /**
- * Lists which members have received a group message. A large group has no receipts, so for its members the list can
- * only say who is online (the state `here`).
+ * Lists which members have received a group message. Large groups send no delivery receipts, so in such a group the
+ * list only says which members are online, and therefore have the message or will get it shortly.
  */
 function Members({ message: { fates } }: { readonly message: MessageView }): VNode {
   const [has, here, away] = [withState(fates, 'has'), withState(fates, 'here'), withState(fates, 'away')];
