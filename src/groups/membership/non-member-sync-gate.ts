@@ -74,9 +74,13 @@ export class NonMemberSyncGate {
   /**
    * Whether the neighbour's deltas of this replica are accepted. A non-member may give only the membership log, except
    * in the grace period after it has left.
+   * @param inside the neighbours who were members before a change that {@link membersChanged} has yet to process.
+   *   Anti-entropy must ask for a leaver's last messages in the event that brings its goodbye, since the leaver
+   *   disconnects once the goodbye is confirmed.
    */
-  mayGive(peer: PeerId, name: string): boolean {
-    return name === MEMBERSHIP_REPLICA || !this.#members.isOutside(peer) || this.#leaving.has(peer);
+  mayGive(peer: PeerId, name: string, inside: readonly PeerId[] = []): boolean {
+    if (name === MEMBERSHIP_REPLICA || !this.#members.isOutside(peer)) return true;
+    return this.#leaving.has(peer) || (inside.includes(peer) && this.#hasLeft(peer));
   }
 
   /**
@@ -92,7 +96,7 @@ export class NonMemberSyncGate {
     for (const peer of this.#waiting.keys())
       if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))
-      if (this.#members.members.has(peer) && !this.#members.isRemoved(peer)) this.#leaving.set(peer, LEAVE_GRACE_TICKS);
+      if (this.#hasLeft(peer)) this.#leaving.set(peer, LEAVE_GRACE_TICKS);
       else this.#turnAway(peer);
   }
 
@@ -161,6 +165,11 @@ export class NonMemberSyncGate {
       this.#waiting.delete(peer);
       for (const message of messages) yield [peer, message];
     }
+  }
+
+  /** Whether a non-member has left by itself, as opposed to being removed or unknown. */
+  #hasLeft(peer: PeerId): boolean {
+    return this.#members.members.has(peer) && !this.#members.isRemoved(peer);
   }
 
   #turnAway(peer: PeerId): void {

@@ -248,7 +248,7 @@ export class NeighbourSync {
         if (name === MEMBERSHIP_REPLICA) this.#goodbye.sending(peer);
         return name === MEMBERSHIP_REPLICA || members.mayRead(peer);
       },
-      mayGive: (peer, name) => this.#outsiders.mayGive(peer, name),
+      mayGive: (peer, name) => this.#outsiders.mayGive(peer, name, this.#wereIn),
       tipsFor: (peer) => (protocol.detectsForks && members.mayRead(peer) ? port.forks.tipsOf(peer) : []),
       learned: (peer, summaries) => this.#learned(peer, summaries),
       reviewed: () => port.keepers.reviewSoon('neighbours'),
