@@ -146,9 +146,9 @@ export interface GroupEvent {
    *   changed the owner while some members are offline, which undoes changes of roles that only they have seen.
    * - `revoked`: messages or the admission of a `person` stopped counting because of a removal, whose author had not
    *   seen them. Making the person a reader has the same effect.
-   * - `removal-undone`: the removal of a `person` stopped counting because of a concurrent change, such as the removal
-   *   of the member who made it. The removed devices get no new messages or keys, and the node of a member who may
-   *   remove them does so again. But if the member who made the removal had lost the role that allows it, the person is
+   * - `removal-undone`: the removal of a `person` stopped counting because of a concurrent change, such as a takeover
+   *   or the removal of the member who made it. The removed devices get no new messages or keys, and the node of a
+   *   member who may remove them does so again. But if the member who made the removal had been demoted, the person is
    *   back until somebody removes them again.
    * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
    * - `not-linked`: another device of yours could not be let into this group.

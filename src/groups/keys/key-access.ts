@@ -33,9 +33,11 @@ export interface KeyRules {
   /**
    * The removals of a grant in the membership log, whether they count or not, whose authors are entitled to remove it.
    * In group protocol v2, those are the grant's holder, that person's inviter, and so on up to the group's creator. In
-   * v3, it depends on the author's role.
+   * v3, it depends on the author's role, now or before a takeover that has dropped the removal.
    */
   removalsOf(grant: string): readonly SignedStatement<Removal>[];
+  /** The ids of grants whose removal a takeover has dropped, and whose remover is still a member. */
+  readonly dropped?: readonly string[];
   /**
    * Whether the membership log has a removal of this grant that does not count because its author lacks the required
    * role, as after a concurrent demotion.
@@ -65,8 +67,8 @@ export interface KeyRules {
 export class KeyAccess {
   /**
    * Grants that are in force although a removal should have ended them, each with that removal. Either the removal
-   * stopped counting because its author was removed in turn, or a node that had not received the removal admitted the
-   * device again without asking its user, as it does for that user's other devices.
+   * stopped counting because its author was removed in turn or lost the role in a takeover, or a node that had not
+   * received the removal admitted the device again without asking its user, as it does for that user's other devices.
    */
   readonly undone: ReadonlyMap<EvaluatedGrant, SignedStatement<Removal>>;
   /**
@@ -118,7 +120,10 @@ export class KeyAccess {
     // removed concurrently. It is not enough that the membership log has a removal of the grant that does not count,
     // because an ex-member can sign such removals against anybody. So one of two things is required: this device itself
     // once computed the grant as ended, or a `secret` statement (a key rotation) lists it among the ended grants.
-    const doubtful = open.filter((grant) => named.has(tagOf(grant)) || witnessed.has(grant.add));
+    // A removal that a takeover has dropped needs neither while its author is a member.
+    const doubtful = open.filter(
+      (grant) => named.has(tagOf(grant)) || witnessed.has(grant.add) || rules.dropped?.includes(grant.add) === true,
+    );
     const isByOtherPerson = (grant: EvaluatedGrant, { statement }: SignedStatement): boolean =>
       !grants.some((one) => one.add === statement.place && personAt(one) === personAt(grant));
     this.undone = new Map([
@@ -140,9 +145,13 @@ export class KeyAccess {
     this.#readers = devicesOf(open.filter((grant) => !this.#isUndone(grant) && !isAnnounced(grant)));
     const undone = open.filter((grant) => !grant.isKey && this.#isUndone(grant));
     this.suspended = [...devicesOf(undone.filter(({ device }) => !this.#readers.has(device)))];
-    const excluded = tagsIn(secrets.current.filter(({ by }) => open.some(({ device }) => device === by)));
+    // The followers of another owner disregard the secrets of a member whom that owner has removed. So this device
+    // repeats their exclusions in a secret of its own, which tells those followers that the removals counted here.
+    const isSplit = this.#overruled.length > 0 && rules.hasForeignSecret?.() === true;
+    const authors = devicesOf(isSplit ? open.filter((grant) => !this.#overruled.includes(grant)) : open);
+    const excluded = tagsIn(secrets.current.filter(({ by }) => authors.has(by)));
     const out = this.#ended.filter(({ device }) => !this.#readers.has(device)).map(tagOf);
-    const isAnyoneBack = this.#overruled.length > 0 && rules.hasForeignSecret?.() !== true;
+    const isAnyoneBack = this.#overruled.length > 0 && !isSplit;
     this.isStale = isAnyoneBack || [...out, ...this.#voided].some((tag) => !excluded.has(tag));
   }
 

@@ -60,7 +60,9 @@ function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) =
   let sinceMs = new Map<PeerId, number>();
   const check = (): void => {
     const nowMs = clock.now();
-    const behind = earlierNeighboursOf(shell).filter((device) => isBehind(shell, device));
+    // Members rightly ignore the upgrade of a device that they have removed.
+    const neighbours = shell.members.isIn(shell.our) ? earlierNeighboursOf(shell) : [];
+    const behind = neighbours.filter((device) => isBehind(shell, device));
     sinceMs = new Map(behind.map((device) => [device, sinceMs.get(device) ?? nowMs]));
     for (const [device, ms] of sinceMs) if (nowMs - ms >= FOLLOW_MS) found(shell.members.members.get(device)!.person);
   };

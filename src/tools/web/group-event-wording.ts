@@ -24,7 +24,7 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
         return `Some messages of ${who} are gone: they came too late, since ${who} can only read now.`;
       return `A removal also took away messages or a device of ${who}, which the remover had not seen. Anybody who is out by mistake needs a new invite.`;
     case 'removal-undone':
-      return `The member who removed ${who} had been removed, or was no admin any more. If that person stays on the list, somebody has to remove them again.`;
+      return `The member who removed ${who} had been removed, or had lost their role. If that person stays on the list, somebody has to remove them again.`;
     case 'lost-device':
       return `A device that ${person === undefined || found?.me === true ? 'you have' : `${who} has`} lost can still read along. Ask the member who let it in to remove it.`;
     case 'not-linked':

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION } from '../statement-types.ts';
-import type { SignedStatement, Succession } from '../statement-types.ts';
+import type { Removal, SignedStatement, Succession } from '../statement-types.ts';
 import { pinsOf, V3State } from './members-from-statements.ts';
 import { isRemoval } from './per-person-evaluation.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
@@ -32,14 +32,71 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
 /**
  * Evaluates the membership log in the given reign, and then in each reign to which the device moves without asking its
  * user: after the owner has named a successor, or after another device of the user accepted a proposal.
+ * @param device without it, only handovers are followed
  */
-export function evaluateFrom(tree: GrantTree, reign: string, device: PeerId): V3State {
+export function evaluateFrom(tree: GrantTree, reign: string, device?: PeerId): V3State {
   for (let state = new V3State(tree, reign), seen = new Set([reign]); ;) {
-    const next = handoverIn(state) ?? siblingsChoiceIn(state, device);
+    const next = handoverIn(state) ?? (device && siblingsChoiceIn(state, device));
     if (next === undefined || seen.has(next.id)) return state;
     seen.add(next.id);
     state = new V3State(tree, next.id);
   }
+}
+
+/** A removal that counts under the owner whom a takeover replaced, and whose author has lost the role for it since. */
+export interface DroppedRemoval {
+  readonly removal: SignedStatement<Removal>;
+  readonly takeover: SignedStatement<Succession>;
+  /** The membership log as those evaluate it who have not followed the takeover. */
+  readonly before: V3State;
+}
+
+/**
+ * Finds the removals that the takeovers leading to this state's reign have dropped, because their proposers had not
+ * seen them. It omits a removal that keeps the takeover itself: its author removed the proposer knowingly, and users
+ * settle that dispute by whom they follow.
+ */
+export function droppedRemovals(state: V3State): readonly DroppedRemoval[] {
+  const { tree, counted, authority } = state;
+  const successionOf = (reign: string): SignedStatement<Succession> | undefined => {
+    const one = counted.get(reign);
+    return one?.statement.type === 'succession' ? (one as SignedStatement<Succession>) : undefined;
+  };
+  const dropped: DroppedRemoval[] = [];
+  for (let next = successionOf(authority.terms.reign); next !== undefined;) {
+    const takeover = next;
+    const { reign, owner, admins } = takeover.statement;
+    next = successionOf(reign);
+    const isHandover = tree.authorGrantOf(takeover).person.id === (next?.statement.owner ?? CREATION);
+    if (isHandover) continue;
+    const after = authority.under({
+      ...authority.terms,
+      owner: tree.grants.get(owner)!,
+      admins: new Set(admins.flatMap((id) => tree.grants.get(id) ?? [])),
+    });
+    let before: V3State | undefined;
+    for (const removal of [...state.stored.values()].filter(isRemoval)) {
+      const { id, statement } = removal;
+      if (after.allows(removal) || statement.keeps.includes(takeover.id)) continue;
+      if (!tree.targetsOf(statement).some((grant) => state.isOpen(grant))) continue;
+      before ??= evaluateFrom(tree, reign);
+      if (before.counted.has(id)) dropped.push({ removal, takeover, before });
+    }
+  }
+  return dropped;
+}
+
+/**
+ * The state to which a device returns if its user proposed a takeover without knowing that they had been removed. A
+ * remover who is no member in `state` cannot cause that, or a stolen device could end any takeover at any later time.
+ */
+export function stateBeforeOwnTakeover(state: V3State, device: PeerId): V3State | undefined {
+  const { tree } = state;
+  return droppedRemovals(state).find(({ removal, takeover }) => {
+    const targets = tree.targetsOf(removal.statement);
+    const isOurs = targets.includes(tree.authorGrantOf(takeover)) && targets.some((one) => one.device === device);
+    return isOurs && state.isOpen(tree.authorGrantOf(removal));
+  })?.before;
 }
 
 function handoverIn({ counted, tree, voids, authority: { terms } }: V3State): SignedStatement | undefined {

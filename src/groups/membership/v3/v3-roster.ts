@@ -15,7 +15,7 @@ import { MAX_CLAIMS, MAX_GRANTS, V3State } from './members-from-statements.ts';
 import { keepsToForget } from './garbage-collection.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
-import { evaluateFrom, recordedReign } from './owner-succession.ts';
+import { droppedRemovals, evaluateFrom, recordedReign, stateBeforeOwnTakeover } from './owner-succession.ts';
 import { kindOf, QUOTAS } from './per-person-evaluation.ts';
 
 /**
@@ -75,9 +75,10 @@ export class V3Roster extends BaseRoster<V3State> {
     // creator, start from that successor. Otherwise start from the owner recorded in this device's profile or in the
     // statement that admitted it, and by default from the creator.
     const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
-    const state = evaluateFrom(tree, wanted ?? CREATION, this.#our);
+    const followed = evaluateFrom(tree, wanted ?? CREATION, this.#our);
+    const state = stateBeforeOwnTakeover(followed, this.#our) ?? followed;
     const { reign } = state.authority.terms;
-    const isAwaited = wanted !== CREATION && !state.pinned.has(wanted ?? '');
+    const isAwaited = wanted !== CREATION && !followed.pinned.has(wanted ?? '');
     this.reign = isAwaited ? wanted : reign;
     const hasMoved = reign !== this.state.authority.terms.reign;
     return this.adopt(state) || hasMoved;
@@ -96,8 +97,12 @@ export class V3Roster extends BaseRoster<V3State> {
     const hasAuthority = (one: SignedStatement): boolean => !state.voids.has(one.id) && state.authority.allows(one);
     const isInOurReign = ({ by }: SignedStatement): boolean =>
       this.profileBy(by)?.reign === state.authority.terms.reign;
+    const dropped = droppedRemovals(state).map(({ removal }) => removal);
     return {
-      removalsOf: (grant) => state.removalsOf(grant).filter(hasAuthority),
+      removalsOf: (grant) => state.removalsOf(grant).filter((one) => hasAuthority(one) || dropped.includes(one)),
+      dropped: dropped
+        .filter((one) => state.isOpen(state.tree.authorGrantOf(one)))
+        .flatMap(({ statement }) => state.tree.targetsOf(statement).map(({ id }) => id)),
       isOverruled: (grant) => !state.removalsOf(grant).every(hasAuthority),
       hasForeignSecret: () => !this.current.every(isInOurReign),
       isWithheld,
