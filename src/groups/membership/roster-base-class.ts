@@ -81,7 +81,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     for (const evaluated of this.state.grants) {
       const { add: id, device, under, ends } = evaluated;
       const grant = { id, device, person: personAt(evaluated).add, under: grants.get(under) };
-      grants.set(evaluated, { ...grant, isOwn: this.#isClaimed(evaluated), isOpen: ends.length === 0 });
+      grants.set(evaluated, { ...grant, isOwn: this.isClaimed(evaluated), isOpen: ends.length === 0 });
     }
     return (this.#grants = [...grants.values()]);
   }
@@ -187,12 +187,12 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
     return this.state.grants.find((grant) => {
       const { under, home, ends } = grant;
-      if (grant.device !== device || ends.length > 0 || home !== undefined || !this.#isClaimed(grant)) return false;
+      if (grant.device !== device || ends.length > 0 || home !== undefined || !this.isClaimed(grant)) return false;
       return under !== undefined && (personAt(under).device === person || isOwn(under.device));
     })?.add;
   }
 
-  #isClaimed({ add }: EvaluatedGrant): boolean {
+  protected isClaimed({ add }: EvaluatedGrant): boolean {
     const statement = this.state.counted.get(add)?.statement;
     return statement?.type === 'add' && statement.isOwn;
   }
@@ -311,25 +311,11 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return open.filter(isOrphan).map(({ device }) => device);
   }
 
-  protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
-    const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
-    // A person can admit a device as one of their own, but any member could falsely do so with someone else's device.
-    // So the device prefers to sign under a grant that does not declare it to be the inviter's own device, or under one
-    // whose declaration it has confirmed with an `agree` statement. It uses an unconfirmed grant only if it has no
-    // other.
-    return open.find((grant) => grant.home !== undefined || !this.#isClaimed(grant)) ?? open[0];
-  }
+  /** The grant under which the device signs its statements. */
+  protected abstract signingGrantOf(device: PeerId): EvaluatedGrant | undefined;
 
-  protected origin(
-    by: PeerId,
-    grantId: string = this.signingGrantOf(by)?.add ?? '',
-  ): { readonly place: string; readonly count: number } {
-    const person = this.members.get(by)?.person;
-    const counts = this.statements
-      .filter((one) => this.members.get(one.by)?.person === person || one.id === grantId)
-      .map(({ statement }) => statement.count);
-    return { place: grantId, count: Math.max(0, ...counts) + 1 };
-  }
+  /** The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. */
+  protected abstract origin(by: PeerId, grantId?: string): { readonly place: string; readonly count: number };
 
   protected counted<S extends Statement>(type: S['type']): SignedStatement<S>[] {
     return [...this.state.counted.values()].filter((one): one is SignedStatement<S> => one.statement.type === type);

@@ -37,6 +37,26 @@ export class V2Roster extends BaseRoster {
     return this.adopt(evaluateV2(this.creator, [...earlier.statements, ...lasting, ...statements]));
   }
 
+  protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
+    const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
+    // A person can admit a device as one of their own, but any member could falsely do so with someone else's device.
+    // So the device prefers to sign under a grant that does not declare it to be the inviter's own device, or under one
+    // whose declaration it has confirmed with an `agree` statement. It uses an unconfirmed grant only if it has no
+    // other.
+    return open.find((grant) => grant.home !== undefined || !this.isClaimed(grant)) ?? open[0];
+  }
+
+  protected origin(
+    by: PeerId,
+    grantId: string = this.signingGrantOf(by)?.add ?? '',
+  ): { readonly place: string; readonly count: number } {
+    const person = this.members.get(by)?.person;
+    const counts = this.statements
+      .filter((one) => this.members.get(one.by)?.person === person || one.id === grantId)
+      .map(({ statement }) => statement.count);
+    return { place: grantId, count: Math.max(0, ...counts) + 1 };
+  }
+
   protected keyRules(): KeyRules {
     let index: StatementIndex | undefined;
     return { removalsOf: (grant) => (index ??= new StatementIndex(this.creator, this.statements)).removalsOf(grant) };
