@@ -140,10 +140,10 @@ export interface GroupWelcome extends GroupCredentials {
 
 /**
  * This device's latest attempt to join a group through each any-member invite link, keyed by the hash of the invite's
- * token. It records the link key and the display name that the device used, so that a retry after a crash or a rename
- * signs the same statements again.
+ * token. It records the link key and the fields of the `add` statement that the device signed, so that a retry after a
+ * crash or a rename signs the same statements again.
  */
-export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly atMs: number }>>;
+export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly after?: number; readonly atMs: number }>>;
 
 /**
  * The answer of another peer's `groups` agent to a request at `path`: its data in `said`, or the reason for its refusal

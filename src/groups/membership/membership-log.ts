@@ -242,8 +242,9 @@ export interface MembershipLog {
    * Yields the statement that admits a device.
    * @param isAutomatic true if the node admits the device without asking its user. If it later turns out that the
    *   device had been removed without this node knowing, the removal prevails over this grant
+   * @param after under group protocol v3, the grant admits only messages with higher sequence numbers
    */
-  admit(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean): Iterable<object>;
+  admit(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean, after?: number): Iterable<object>;
   /**
    * Removes devices, and rotates the group key if this device stays.
    * @param devices each with the number of its last message that counts

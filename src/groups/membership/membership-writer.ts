@@ -115,7 +115,17 @@ export class MembershipWriter {
   #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
     if (!this.isIn || !this.#members.mayAdd(isOwn)) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
     if (!isOwn && this.#members.roles?.mayInvite === false) return this.#refuse('may-not-invite');
-    this.publish(this.#members.admit(device, isOwn, name, this.#port.now(), isAutomatic));
+    this.publish(this.#members.admit(device, isOwn, name, this.#port.now(), isAutomatic, this.excludedUpTo(device)));
+  }
+
+  /**
+   * The sequence number up to which a new grant must exclude the device's messages, so that those which it wrote as a
+   * reader stay void. The others still count under its earlier grants. `undefined` if it has no void messages.
+   */
+  excludedUpTo(device: PeerId): number | undefined {
+    const last = this.#port.lastMessageOf(device);
+    const ranges = this.#members.roles?.voidRanges().get(device) ?? [];
+    return ranges.some(([after]) => after < last) ? last : undefined;
   }
 
   /**
@@ -213,7 +223,7 @@ export class MembershipWriter {
     if (wasUpgraded === false && this.#members.isUpgraded === true) outcome().updates.push({ type: 'moved' });
     const wasIn = this.isIn;
     this.isIn = this.#isActive(our);
-    if (wasIn && !this.isIn) this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
+    if (wasIn && !this.isIn) this.#reportRemoval(before.get(our)?.person ?? our, dropped);
     if (this.isIn) this.#reportLosses(before, dropped);
     if (this.isIn && !wasIn) this.introduce();
     this.#reportUndone(this.#members.suspended.filter((device) => !suspended.includes(device)));
@@ -250,6 +260,16 @@ export class MembershipWriter {
 
   #isActive(device: PeerId): boolean {
     return this.#members.isIn(device) && !this.#members.suspended.includes(device);
+  }
+
+  /**
+   * Tells the app that this device is out, and whether that may have cost its user a take-back. Members accept none
+   * from a removed device, or a stolen one could still erase all messages of its person.
+   */
+  #reportRemoval(person: PeerId, dropped: readonly Entry[]): void {
+    if (dropped.some(({ author, changes }) => author === this.#port.our && changes?.isTakenBack === true))
+      this.#warn({ name: 'revoked', person, reason: 'members may still show a message that this device took back' });
+    this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
   }
 
   /**

@@ -36,6 +36,11 @@ export interface Add extends Origin {
    * device, and that removal prevails over this `add`.
    */
   readonly knew?: number | undefined;
+  /**
+   * In v3: the grant admits only messages with higher sequence numbers. It is set for a device that returns after it
+   * wrote as a reader, whose void messages would otherwise count under the new grant.
+   */
+  readonly after?: number | undefined;
   /** In v3: the id of the succession that named the owner whom this statement's author recognises. */
   readonly reign?: string;
 }

@@ -55,8 +55,8 @@ export interface MapPort {
 
 /**
  * The highest allowed value of a map entry's logical clock (`count`). For each key, the entry with the highest clock
- * wins, so without a limit a device could sign a clock that no later write can reach. Among entries with equal clocks,
- * as at this limit, the one whose author has the lowest id wins.
+ * wins, and among equal clocks the one whose author has the lowest id. So a modified client that signs this value holds
+ * the key against all devices with higher ids, until it is removed.
  */
 const MAX_COUNT: number = 2 ** 40;
 

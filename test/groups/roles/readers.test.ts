@@ -4,6 +4,7 @@ import * as Y from 'yjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import { AttachmentLifecycle } from '../../../src/groups/attachments/attachment-lifecycle.ts';
 import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import { MembershipWriter } from '../../../src/groups/membership/membership-writer.ts';
 import { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { RoleEnforcement } from '../../../src/groups/roles/role-enforcement.ts';
 import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-quota.ts';
@@ -368,4 +369,58 @@ test('withheld changes stay unsaved after a disconnect, until the first change a
   documentAt(await bob.start());
   await world.settle();
   expect(anns.list.toArray()).toEqual(['reader', 'member']);
+});
+
+test.each([
+  ['is removed', false],
+  ['is removed', true],
+  ['leaves', false],
+  ['leaves', true],
+])('void messages stay void if the reader %s and is invited again (anyMember: %s)', async (how, anyMember) => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  const shown: unknown[] = [];
+  ann.trip.messages$.subscribe(({ data }) => shown.push(data));
+  changeClients();
+  await done(world, bob.trip.send('void'));
+  jest.restoreAllMocks();
+  for (const text of ['back', 'back again']) {
+    await done(world, how === 'leaves' ? bob.trip.leave() : ann.trip.remove(bob.id));
+    await bob.join(ann, { anyMember });
+    await bob.say(text);
+  }
+  const texts = ['one', 'two', 'back', 'back again'];
+  expect(shown).toEqual(texts);
+  await ann.stop();
+  await startAll(world, ann);
+  const cat = await (await world.device('Cat')).join(ann);
+  expect([ann.texts, bob.texts, cat.texts]).toEqual([texts, texts, texts]);
+});
+
+test('a member admits no former reader whose signed grant would make its void messages count', async () => {
+  const world = new Timed();
+  const [ann, bob] = await withReader(world);
+  changeClients();
+  await done(world, bob.trip.send('void'));
+  await done(world, ann.trip.remove(bob.id));
+  // Ann's offer lacks `after`, so Bob signs what a changed client would.
+  jest.spyOn(MembershipWriter.prototype, 'excludedUpTo').mockReturnValueOnce(undefined);
+  await expect(bob.join(ann, { anyMember: true })).rejects.toMatchObject({ value: 'failed' });
+  expect([ann.people, ann.texts]).toEqual([['Ann: 1'], ['one', 'two']]);
+});
+
+test.each([
+  ['has not seen', ['one'], ['revoked', 'removed']],
+  ['has seen', [], ['removed']],
+])('a removed device is warned only of a take-back that is lost: the remover %s it', async (how, texts, events) => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  await bob.say('one');
+  if (how === 'has not seen') await ann.stop();
+  await done(world, bob.trip.takeBack(bob.trip.history[0]!.id));
+  await bob.stop();
+  if (how === 'has not seen') await startAll(world, ann);
+  await done(world, ann.trip.remove(bob.id));
+  await startAll(world, bob);
+  expect([ann.texts, bob.events.map(({ name }) => name)]).toEqual([texts, events]);
 });

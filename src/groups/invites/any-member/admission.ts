@@ -17,7 +17,7 @@ import { refusalOf } from '../../api/refusal-errors.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
-import { keyGrantIn, redemption } from './link-statements.ts';
+import { isCount, keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
 /**
@@ -81,10 +81,11 @@ export class Admission {
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
-    // Wait until the group's pending changes are on disk: `handle.command` resolves only then, even if its callback
-    // does nothing. The statement that admits the newcomer may still be unsaved, and the newcomer must not get the
-    // group's credentials while a crash could lose that statement.
-    await handle.command(() => undefined);
+    // This also waits until the group's pending changes are on disk: `handle.command` resolves only then. The statement
+    // that admits the newcomer may still be unsaved, and the newcomer must not get the group's credentials while a
+    // crash could lose that statement.
+    let after: number | undefined;
+    await handle.command((core) => void (after = core.membership.excludedUpTo(from)));
     const { members } = handle.shell!;
     const keys = keysOf(members, link);
     if (keys.length === 0) return refuse('unknown-link');
@@ -100,7 +101,8 @@ export class Admission {
     const offer = offerOf(members, link, from, Number(maxUses), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
-    return fact([], 'link', { name, id, context: contextFor(saved, offer[0]!), grants } satisfies Offer);
+    const context = contextFor(saved, offer[0]!);
+    return fact([], 'link', { name, id, context, grants, ...(after !== undefined && { after }) } satisfies Offer);
   }
 
   /** Opens the group with this id. Only its members and those who have an invite link to it know the id. */
@@ -138,14 +140,15 @@ export class Admission {
     request: Partial<Record<keyof LinkRequest, unknown>>,
   ): void {
     const { members, nowMs } = core;
-    const { name, signatures } = request;
+    const { name, signatures, after } = request;
     const offer = offerOf(members, link, device, 1, nowMs);
     const key = typeof offer === 'string' ? undefined : offer.find((one) => one.key === request.key);
     if (key === undefined || members.mayRead(device) || !members.mayRead(this.#port.node.our)) return;
     if (!isPersonName(name) || !Array.isArray(signatures)) return;
+    if ((isCount(after) ? after : 0) < (core.membership.excludedUpTo(device) ?? 0)) return;
     const left = signatures.filter((one): one is Uint8Array => isBytes(one) && one.length === SIGNATURE_BYTES);
     const context = contextFor(found.saved, key);
-    const statements = redemption(context, key, { device, name }, () => left.shift() ?? new Uint8Array(0));
+    const statements = redemption(context, key, { device, name, after }, () => left.shift() ?? new Uint8Array(0));
     if (!statements.every((one) => hasValidSignature([context], one))) return;
     core.bring(statements, []);
     // If the membership rules have not accepted the newcomer, throw. The core then saves none of the statements, so the

@@ -35,6 +35,8 @@ export interface LinkRequest {
   readonly key?: PeerId;
   readonly name?: string;
   readonly signatures?: readonly Uint8Array[];
+  /** The value of {@link Offer.after} that the newcomer has signed. */
+  readonly after?: number;
 }
 
 /** A member's answer to a newcomer who is not yet in the group: the link keys that it can use. */
@@ -43,6 +45,8 @@ export interface Offer extends InvitedTo {
   readonly context: Uint8Array;
   /** The signed grants of the link keys that can still admit somebody. */
   readonly grants: readonly Uint8Array[];
+  /** For a former reader with void messages: its new grant must exclude its messages up to this sequence number. */
+  readonly after?: number;
 }
 
 /** A member's answer to a newcomer who has been admitted: the group's credentials. */

@@ -21,7 +21,7 @@ import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysFrom, readGroupPart } from './link-format.ts';
 import type { GroupPart } from './link-format.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
-import { keyGrantIn, redemption } from './link-statements.ts';
+import { isCount, keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
 /**
@@ -117,11 +117,11 @@ export class LinkRedeemer implements JoinRoute {
       const [grant, key] = this.#choose(offered, keys, member) ?? [];
       if (grant === undefined || offered.some((one) => tried.has(one.key))) throw refusalError('failed');
       tried.add(grant.key);
-      const name = await this.#noteAttempt(key!);
+      const fields = await this.#noteAttempt(key!, answer.after);
       const signatures: Uint8Array[] = [];
       const sign = (message: Uint8Array): Uint8Array => signatures[signatures.push(key!.sign(message)) - 1]!;
-      redemption(context as Uint8Array, grant, { device: this.#port.node.our, name }, sign);
-      answer = await this.#ask(member, { key: grant.key, name, signatures });
+      redemption(context as Uint8Array, grant, { device: this.#port.node.our, ...fields }, sign);
+      answer = await this.#ask(member, { key: grant.key, ...fields, signatures });
     }
     const { welcome, isUser } = answer;
     const isOurs = isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, this.#part.rules);
@@ -175,19 +175,21 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Saves the link key and the user's name with which this device is about to sign its admission, so that an attempt
-   * after a crash or a rename signs the same bytes.
-   * @returns the name to sign
+   * Saves the link key and the fields with which this device is about to sign its admission, so that an attempt after a
+   * crash, after a rename or at another member signs the same bytes.
+   * @param offered the field `after` of the member's offer
+   * @returns the fields to sign
    */
-  async #noteAttempt({ id: key }: Identity): Promise<string> {
+  async #noteAttempt({ id: key }: Identity, offered: unknown): Promise<{ name: string; after?: number }> {
     const { directory, node } = this.#port;
     const { [this.hash]: earlier, ...others } = directory.attempts;
-    const name = earlier?.name ?? node.name;
+    const after = earlier?.key === key ? earlier.after : offered;
+    const fields = { name: earlier?.name ?? node.name, ...(isCount(after) && { after }) };
     const newest = Object.entries(others).sort(([, a], [, b]) => b.atMs - a.atMs);
-    const attempt = { key, name, atMs: node.clock.now() };
+    const attempt = { key, ...fields, atMs: node.clock.now() };
     const attempts = { ...Object.fromEntries(newest.slice(0, MAX_ATTEMPTS - 1)), [this.hash]: attempt };
     await directory.command({ type: 'attempts', attempts });
-    return name;
+    return fields;
   }
 
   async #ask({ id }: PeerContact, shown: Omit<LinkRequest, 'group' | 'link'>): Promise<MemberAnswer> {

@@ -82,7 +82,7 @@ export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms,
 export function redemption(
   context: Uint8Array,
   grant: KeyGrant,
-  { device, name }: { readonly device: PeerId; readonly name: string },
+  { device, name, after }: { readonly device: PeerId; readonly name: string; readonly after?: unknown },
   sign: (message: Uint8Array) => Uint8Array,
 ): readonly Uint8Array[] {
   const { key, count, reign } = grant;
@@ -97,6 +97,7 @@ export function redemption(
     isOwn: false,
     name,
     reign,
+    ...(isCount(after) && { after }),
   });
   return [
     add,
@@ -151,6 +152,6 @@ function isId(value: unknown): value is Uint8Array {
   return isBytes(value) && value.length === ID_BYTES;
 }
 
-function isCount(value: unknown): value is number {
+export function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }

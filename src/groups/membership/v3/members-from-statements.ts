@@ -68,6 +68,8 @@ export class V3State implements MembershipState {
   readonly #restrictions = new Map<string, SignedStatement<Restriction>[]>();
   readonly #releases = new Map<string, SignedStatement<Release>[]>();
   #adds = 0;
+  /** False if no statement that counts can make a message void: no restriction, and no `add` with `after`. */
+  hasRestrictions = false;
 
   /** @param reign the id of the succession that named the owner whom this node recognises */
   constructor(tree: GrantTree, reign: string) {
@@ -102,29 +104,27 @@ export class V3State implements MembershipState {
     return this.openRestrictionsOf(claimant).length > 0 ? 'reader' : 'member';
   }
 
-  get hasRestrictions(): boolean {
-    return this.#restrictions.size > 0;
-  }
-
   openRestrictionsOf(person: GrantNode): readonly SignedStatement<Restriction>[] {
     return (this.#restrictions.get(person.id) ?? []).filter(({ id }) => !this.#releases.has(id));
   }
 
   /**
-   * The ranges of sequence numbers of the messages that the grant's device wrote while its user had the read-only
-   * reader role. There is one range for each statement that made that user a reader.
+   * The ranges of sequence numbers in which messages of the grant's device are void under this grant. There is one for
+   * each statement that made its user a reader, and one for the messages from before the grant, if its `add` statement
+   * excludes them with `after`.
    */
-  coveredOf({ claimant, device }: GrantNode): readonly (readonly [after: number, upTo: number])[] {
-    return (this.#restrictions.get(claimant.id) ?? []).map(({ id, statement }) => {
+  coveredOf({ add, claimant, device }: GrantNode): readonly (readonly [after: number, upTo: number])[] {
+    const restricted = (this.#restrictions.get(claimant.id) ?? []).map(({ id, statement }) => {
       const ends = this.#releases.get(id)?.map((release) => release.statement.last.get(device) ?? 0);
-      return [statement.last.get(device) ?? 0, Math.max(...(ends ?? [Infinity]))];
+      return [statement.last.get(device) ?? 0, Math.max(...(ends ?? [Infinity]))] as const;
     });
+    return add?.statement.after === undefined ? restricted : [[0, add.statement.after], ...restricted];
   }
 
   /**
    * Whether the message with this sequence number, by the grant's device, counts under this grant. The grant must
-   * count, and the device must not have written the message as a reader. If the grant was removed, each removal states
-   * the last sequence number that stays valid, and the message's number must not be higher.
+   * count, and the number must be in none of its void ranges. If the grant was removed, each removal states the last
+   * sequence number that stays valid, and the message's number must not be higher.
    */
   admits(grant: GrantNode, number: number): boolean {
     if (!this.exists(grant) || grant.isKey) return false;
@@ -217,6 +217,7 @@ export class V3State implements MembershipState {
     const { statement } = signed;
     this.counted.set(signed.id, signed);
     if (statement.type === 'add') this.#adds += 1;
+    this.hasRestrictions ||= statement.type === 'restrict' || 'after' in statement;
     if (statement.type === 'restrict') append(this.#restrictions, statement.grant, signed);
     if (statement.type === 'release') for (const id of statement.ends) append(this.#releases, id, signed);
     if (statement.type === 'remove')

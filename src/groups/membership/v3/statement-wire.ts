@@ -65,6 +65,7 @@ const known = z.discriminatedUnion('type', [
     reign: grant,
     isKey: z.optional(z.boolean()),
     knew: z.optional(number),
+    after: z.optional(number),
     expiresMs: z.optional(number),
     link: z.optional(bytes32),
   }),

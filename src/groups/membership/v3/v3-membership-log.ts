@@ -81,9 +81,11 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     name: string,
     _nowMs?: number,
     isAutomatic: boolean = false,
+    after: number = 0,
   ): Iterable<object> {
     const knew = this.grants.filter((grant) => grant.device === device && !grant.isOpen).length;
-    yield bodyFor({ ...this.roster.add(this.our, device, isOwn, name), ...(isAutomatic && { knew }) });
+    const add = this.roster.add(this.our, device, isOwn, name);
+    yield bodyFor({ ...add, ...(isAutomatic && { knew }), ...(after > 0 && { after }) });
   }
 
   *remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object> {

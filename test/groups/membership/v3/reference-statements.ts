@@ -13,6 +13,7 @@ export interface Statement {
   readonly device: string;
   readonly isOwn: boolean;
   readonly isKey: boolean;
+  readonly after: number;
   readonly reign: string;
   readonly grant: string;
   readonly owner: string;
@@ -62,6 +63,7 @@ const FIELDS = new Map<string, Record<string, Form>>(
       reign,
       isKey: optional(flag),
       knew,
+      after: optional(number),
       expiresMs: optional(number),
       link: optional(id),
     },
@@ -105,6 +107,7 @@ export function statementIn(signed: Uint8Array, rule: Rule): Statement | undefin
     device: '',
     isOwn: false,
     isKey: false,
+    after: 0,
     reign: '',
     grant: '',
     owner: '',

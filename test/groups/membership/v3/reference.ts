@@ -482,6 +482,7 @@ class Evaluation {
       return rule('message: covered up to a release', isCovered);
     };
     const countsAt = (grant: string, device: string, message: number): boolean =>
+      !rule('message: from before its grant', message <= (grants.add(grant)?.after ?? 0)) &&
       !rule(
         'message: after the last one',
         removalsOf(grant).some((each) => positionOf(device, each) < message),
