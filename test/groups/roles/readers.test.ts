@@ -403,8 +403,8 @@ test('a member admits no former reader whose signed grant would make its void me
   changeClients();
   await done(world, bob.trip.send('void'));
   await done(world, ann.trip.remove(bob.id));
-  // Ann's offer lacks `after`, so Bob signs what a changed client would.
-  jest.spyOn(MembershipWriter.prototype, 'excludedUpTo').mockReturnValueOnce(undefined);
+  // Bob asks twice before he signs. Both of Ann's offers lack `after`, so he signs as a changed client would.
+  jest.spyOn(MembershipWriter.prototype, 'excludedUpTo').mockReturnValueOnce(undefined).mockReturnValueOnce(undefined);
   await expect(bob.join(ann, { anyMember: true })).rejects.toMatchObject({ value: 'failed' });
   expect([ann.people, ann.texts]).toEqual([['Ann: 1'], ['one', 'two']]);
 });
@@ -423,4 +423,7 @@ test.each([
   await done(world, ann.trip.remove(bob.id));
   await startAll(world, bob);
   expect([ann.texts, bob.events.map(({ name }) => name)]).toEqual([texts, events]);
+  await bob.join(ann);
+  await world.settle();
+  expect([ann.texts, bob.texts]).toEqual([[], []]);
 });
