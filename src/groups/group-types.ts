@@ -145,7 +145,8 @@ export interface GroupEvent {
    *   and invites of that person that only those members have seen stop counting. Without a `person`, this device has
    *   changed the owner while some members are offline, which undoes changes of roles that only they have seen.
    * - `revoked`: messages or the admission of a `person` stopped counting because of a removal, whose author had not
-   *   seen them. Making the person a reader has the same effect.
+   *   seen them. Making the person a reader has the same effect. A device that is removed gets it just before
+   *   `removed` if the remover had not seen one of its take-backs, so that members may still show that message.
    * - `removal-undone`: the removal of a `person` stopped counting because of a concurrent change, such as a takeover
    *   or the removal of the member who made it. The removed devices get no new messages or keys, and the node of a
    *   member who may remove them does so again. But if the member who made the removal had been demoted, the person is
@@ -243,6 +244,9 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * and keepers erase its content and that of its edits, unless it was sent under group protocol v1 or v2: see
    * docs/guides/invites-and-removal.md. Throws as {@link edit} does, but works for a reader, and for a message that
    * this device has pruned. Resolves once the take-back is on disk and the message's files are deleted.
+   *
+   * A take-back can be lost if this device is removed, or its backup revoked, by somebody who has not received it. This
+   * device then gets the event `revoked`.
    */
   takeBack(id: string): Promise<void>;
   /** Every message once, yours included: first the stored ones, oldest first, then each new one. */

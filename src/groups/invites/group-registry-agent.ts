@@ -143,7 +143,9 @@ export interface GroupWelcome extends GroupCredentials {
  * token. It records the link key and the fields of the `add` statement that the device signed, so that a retry after a
  * crash or a rename signs the same statements again.
  */
-export type Attempts = Readonly<Record<string, { readonly key: PeerId; readonly name: string; readonly after?: number; readonly atMs: number }>>;
+export type Attempts = Readonly<
+  Record<string, { readonly key: PeerId; readonly name: string; readonly after?: number; readonly atMs: number }>
+>;
 
 /**
  * The answer of another peer's `groups` agent to a request at `path`: its data in `said`, or the reason for its refusal

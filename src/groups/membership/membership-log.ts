@@ -244,7 +244,14 @@ export interface MembershipLog {
    *   device had been removed without this node knowing, the removal prevails over this grant
    * @param after under group protocol v3, the grant admits only messages with higher sequence numbers
    */
-  admit(device: PeerId, isOwn: boolean, name: string, nowMs: number, isAutomatic?: boolean, after?: number): Iterable<object>;
+  admit(
+    device: PeerId,
+    isOwn: boolean,
+    name: string,
+    nowMs: number,
+    isAutomatic?: boolean,
+    after?: number,
+  ): Iterable<object>;
   /**
    * Removes devices, and rotates the group key if this device stays.
    * @param devices each with the number of its last message that counts

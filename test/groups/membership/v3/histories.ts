@@ -251,7 +251,14 @@ class Story {
     const device = this.#chance(12) ? this.#pick(this.#grants).device : this.#fresh();
     const link = kind.isKey && this.#chance(50) ? { link: this.#fresh(), expiresMs: 1 } : {};
     const after = this.#grants.length % 5 === 0 ? { after: 3 } : {};
-    const { id } = this.#say(parent, 'add', { device, name: 'Ann', reign: this.#reign().id, ...kind, ...link, ...after });
+    const { id } = this.#say(parent, 'add', {
+      device,
+      name: 'Ann',
+      reign: this.#reign().id,
+      ...kind,
+      ...link,
+      ...after,
+    });
     const grant = { id, device, parent, ...kind };
     this.#grants.push(grant);
     return grant;

@@ -486,7 +486,8 @@ class Evaluation {
       !rule(
         'message: after the last one',
         removalsOf(grant).some((each) => positionOf(device, each) < message),
-      ) && !restrictions.some((each) => each.grant === grants.claimant(grant) && covers(each, device, message));
+      ) &&
+      !restrictions.some((each) => each.grant === grants.claimant(grant) && covers(each, device, message));
     const numbers = Array.from({ length: MESSAGES }, (_, i) => i + 1);
     const byDevice = groupBy(
       existing.filter((grant) => !grants.isKey(grant)),
