@@ -427,3 +427,19 @@ test.each([
   await world.settle();
   expect([ann.texts, bob.texts]).toEqual([[], []]);
 });
+
+test('a restored device is warned that its take-back is lost if its backup is revoked concurrently', async () => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  await bob.say('one');
+  const backup = await bob.node.me.backup();
+  await bob.stop();
+  const restored = await world.device('Bob', { backup });
+  await world.settle();
+  await done(world, restored.trip.takeBack(restored.trip.history[0]!.id));
+  await stopAll(ann, restored);
+  await startAll(world, bob);
+  await done(world, bob.node.me.revoke(bob.node.me.backups[0]!.id));
+  await startAll(world, ann, restored);
+  expect([ann.texts, restored.events.slice(-2).map(({ name }) => name)]).toEqual([['one'], ['revoked', 'removed']]);
+});
