@@ -2,8 +2,12 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { nodeLimits } from '../../../src/base/limits.ts';
 import { createNode } from '../../../src/index.ts';
+import { BUCKET_MS } from '../../../src/store/database/key-layout.ts';
+import { openStore } from '../../../src/store/open-store.ts';
 import { linesOf } from '../../groups/support/friends.ts';
+import { commit, event, idOf } from '../../store/fixtures/events.ts';
 import { spawnModule } from '../../support/child.ts';
 import { run } from './command.ts';
 import { directory, newDir } from './processes.ts';
@@ -121,6 +125,30 @@ test('the command `name` leaves the damaged database of a stopped node for the n
   await run(['name', 'Bea', '-d', dir]);
   expect((await run(['name', '-d', dir])).output).toEqual(['Bea']);
   expect(readFileSync(current, 'utf8')).toBe('damaged');
+});
+
+test.each(['a file', '--list'])('`backup` with %s reports that it has repaired a damaged database', async (job) => {
+  const dir = newDir();
+  await (await start(dir, 'Ann')).close();
+  writeFileSync(join(dir, 'db', 'CURRENT'), 'damaged');
+  const { errors } = await run(['backup', job === '--list' ? job : join(directory, 'repaired.backup'), '-d', dir]);
+  expect(errors[0]).toContain('The database was damaged');
+});
+
+test('`backup --list` retains message ids that are older than the default limit allows', async () => {
+  const dir = newDir();
+  const [limits, nowMs] = [nodeLimits({ seenRetentionMs: 400 * BUCKET_MS }), Date.now()];
+  let store = await openStore({ dir }, limits, () => nowMs - 100 * BUCKET_MS);
+  await commit(store, event(1));
+  await store.close();
+  // The expiry clock advances by one bucket at each start. Sixty buckets are more than the default of 14 days.
+  for (let starts = 0; starts < 60; starts += 1) await (await openStore({ dir }, limits, () => nowMs)).close();
+  await (await createNode({ dir, listen: false, limits: { seenRetentionMs: limits.seenRetentionMs } })).close();
+  expect(await run(['backup', '--list', '-d', dir])).toMatchObject({ code: 0 });
+  store = await openStore({ dir }, limits, () => nowMs);
+  const seen = store.seen(idOf(1));
+  await store.close();
+  expect(seen).toBeDefined();
 });
 
 if (existsSync('/usr/bin/script')) {

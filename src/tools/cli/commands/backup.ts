@@ -16,10 +16,11 @@ import { homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { formatTime } from '../chat/format-time.ts';
 import { ask, isRunning, startCommandFor } from '../control-client.ts';
-import { changeName, currentName, saveName, readName } from '../saved-user-display-name.ts';
+import { changeName, currentName, saveName } from '../saved-user-display-name.ts';
 import { writeNewFile } from '../create-private-file.ts';
 import { line, note, print, printable } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
+import { startTemporaryNode } from '../temporary-node.ts';
 import { textStream } from '../input-text-decoding.ts';
 import { idOf } from './id-status-peers.ts';
 
@@ -51,7 +52,7 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
       if (list === true) return listBackups(dir, json, terminal);
       if (revoke !== undefined) return (await revokeBackup(dir, revoke, json, terminal)) ? undefined : failed();
       const file = resolve(path ?? `hearsay-${new Date().toISOString().slice(0, 10)}.backup`);
-      const { words, leftOut = [] } = await writeNewFile(file, () => backupOf(dir));
+      const { words, leftOut = [] } = await writeNewFile(file, () => backupOf(dir, terminal));
       note(terminal, `Saved in ${file}. These words open it. Write them down, and keep them apart from the file:`);
       print(terminal, json, { file, words, leftOut }, [words]);
       if (leftOut.length > 0) note(terminal, leftOutText(leftOut), 'yellow');
@@ -92,7 +93,7 @@ export function newDeviceText({ name, groups, pals }: HearsayNode, dir: string):
 }
 
 async function listBackups(dir: string, json: true | undefined, terminal: Terminal): Promise<void> {
-  const backups = await askMe(dir, { do: 'backups' }, (me) => me.backups);
+  const backups = await askMe(dir, terminal, { do: 'backups' }, (me) => me.backups);
   if (backups.length === 0) note(terminal, 'You have no backup that works.');
   for (const backup of backups) {
     const { id, atMs, device = 'another device' } = backup;
@@ -103,7 +104,7 @@ async function listBackups(dir: string, json: true | undefined, terminal: Termin
 
 /** @returns whether the backup was revoked in all groups */
 async function revokeBackup(dir: string, id: string, json: true | undefined, terminal: Terminal): Promise<boolean> {
-  const still = await askMe(dir, { do: 'backups', revoke: id }, (me) => me.revoke(id));
+  const still = await askMe(dir, terminal, { do: 'backups', revoke: id }, (me) => me.revoke(id));
   for (const one of still) print(terminal, json, one, [printable(stillThereText('That backup', one))]);
   if (still.length === 0) note(terminal, 'That backup gets nothing new from friends who have heard of this.');
   if (!(await isRunning(dir)))
@@ -112,19 +113,24 @@ async function revokeBackup(dir: string, id: string, json: true | undefined, ter
 }
 
 /** Sends a request to the node running in `dir`, or else runs `own` on a temporary node. */
-async function askMe<T>(dir: string, request: ControlRequest, own: (me: Me) => T | Promise<T>): Promise<T> {
+async function askMe<T>(
+  dir: string,
+  terminal: Terminal,
+  request: ControlRequest,
+  own: (me: Me) => T | Promise<T>,
+): Promise<T> {
   if (await isRunning(dir)) return (await ask(dir, request)) as T;
-  await using node = await createNode({ dir, listen: false, name: await readName(dir) });
+  await using node = await startTemporaryNode(dir, terminal);
   return await own(node.me);
 }
 
 /** Makes a backup on the node running in `dir`, or else on a temporary node. */
-async function backupOf(dir: string): Promise<Backup> {
+async function backupOf(dir: string, terminal: Terminal): Promise<Backup> {
   if (await isRunning(dir)) {
     const { data, ...rest } = (await ask(dir, { do: 'backup' })) as Omit<Backup, 'data'> & { readonly data: string };
     return { ...rest, data: Buffer.from(data, 'base64') };
   }
-  await using node = await createNode({ dir, listen: false, name: await readName(dir) });
+  await using node = await startTemporaryNode(dir, terminal);
   return await node.me.backup();
 }
 
