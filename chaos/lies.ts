@@ -8,7 +8,7 @@ import { KEEPER } from '../src/groups/keepers/server/wire.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { startNode } from '../src/node/node.ts';
 import { seededRandom } from '../src/base/random.ts';
-import type { AnyLevel } from '../src/store/database/level-helpers.ts';
+import type { AnyLevel } from '../src/store/database/abstract-level-operations.ts';
 import { createIdentity } from '../src/transport/identity.ts';
 import { MemoryNetwork } from '../src/transport/memory-transport.ts';
 import { lyingKeeper } from './lying-keeper.ts';

@@ -7,7 +7,7 @@ import type { App } from '../src/node/app-handle.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
 import { startNode } from '../src/node/node.ts';
 import { seededRandom } from '../src/base/random.ts';
-import type { AnyLevel } from '../src/store/database/level-helpers.ts';
+import type { AnyLevel } from '../src/store/database/abstract-level-operations.ts';
 import { createIdentity } from '../src/transport/identity.ts';
 import { MemoryNetwork } from '../src/transport/memory-transport.ts';
 import { withGossip } from '../src/wrapper/with-gossip.ts';

@@ -11,7 +11,7 @@ export const LAYERS = [
   [
     'node/node.js',
     'network/relay/relay-server.js',
-    'groups/keepers/server/keeper-disk.js',
+    'groups/keepers/server/keeper-database-adapter.js',
     'network/peers/addresses/listen-for-connections-chunk.js',
     'network/peers/overlays/topic-overlay.js',
     'runtime/broadcast/broadcast-chunk.js',

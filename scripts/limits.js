@@ -15,8 +15,8 @@ const ELSEWHERE = {
     'One ephemeral message, with its signature and encryption, by default (`maxPayloadBytes`)':
       'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
     'Overhead of a status of `show`, within that size': 'groups/presence/own-presence-state.ts HEARTBEAT_BYTES',
-    'Ephemeral messages in a burst': 'groups/presence/ephemeral-limiter.ts BURST',
-    'Ephemeral messages a second, after that': 'groups/presence/ephemeral-limiter.ts PER_SECOND',
+    'Ephemeral messages in a burst': 'groups/presence/ephemeral-message-rate-limiter.ts BURST',
+    'Ephemeral messages a second, after that': 'groups/presence/ephemeral-message-rate-limiter.ts PER_SECOND',
     'Take-backs that members remember after the history has evicted them':
       'groups/messages/tombstones.ts MAX_TOMBSTONES',
     'Headers without content that wait in RAM for their take-back': 'groups/messages/erasure/eraser.ts MAX_BLANKS',
@@ -39,20 +39,21 @@ const ELSEWHERE = {
       'groups/membership/v3/members-from-statements.ts MAX_GRANTS / 2',
     'Admissions on record that members count': 'groups/membership/v3/members-from-statements.ts MAX_GRANTS',
     'Admissions of other people that one device has on record':
-      'groups/membership/v3/per-person-evaluation.ts QUOTAS.add',
-    'Own devices and backups that one device admits': 'groups/membership/v3/per-person-evaluation.ts QUOTAS.claim / 2',
+      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.add',
+    'Own devices and backups that one device admits':
+      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.claim / 2',
     'Devices and backups of one person on record, up to which a node links more':
       'groups/membership/v3/members-from-statements.ts MAX_CLAIMS / 2',
     'Devices and backups of one person on record that members count':
       'groups/membership/v3/members-from-statements.ts MAX_CLAIMS',
     'Removals that one device has on record. Leaving needs none.':
-      'groups/membership/v3/per-person-evaluation.ts QUOTAS.remove',
+      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.remove',
     'Demotions to reader that one device has on record':
-      'groups/membership/v3/per-person-evaluation.ts QUOTAS.restrict',
+      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.restrict',
     'Promotions from reader that one device has on record':
-      'groups/membership/v3/per-person-evaluation.ts QUOTAS.release',
-    'Void messages of all readers': 'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
-    'Bytes of void messages, and of void app entries, each': 'groups/roles/void-quota.ts MAX_VOID_BYTES',
+      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.release',
+    'Void messages of all readers': 'groups/roles/void-entry-quota.ts MAX_VOID_MESSAGES',
+    'Bytes of void messages, and of void app entries, each': 'groups/roles/void-entry-quota.ts MAX_VOID_BYTES',
     'Former members of one inviter whose messages stay':
       'groups/membership/v3/garbage-collection.ts MAX_FORMER_AUTHORS',
     'Former members of one inviter whose messages stay, from 1,024 admissions on':
@@ -149,10 +150,11 @@ const ELSEWHERE = {
     'Chains in one store, one for each replica such as a document':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxChains',
     'Time after which an unused store is deleted': 'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',
-    'The latest files of one person that keepers hold, for each group': 'groups/attachments/keeper-files.ts MAX_KEPT',
-    'Total size of those files, for each group': 'groups/attachments/keeper-files.ts KEPT_BYTES',
-    'Further files that `notKept` lists': 'groups/attachments/keeper-files.ts MAX_RECENT',
-    'Age up to which `notKept` lists them': 'groups/attachments/keeper-files.ts RECENT_MS',
+    'The latest files of one person that keepers hold, for each group':
+      'groups/attachments/keeper-file-transfer.ts MAX_KEPT',
+    'Total size of those files, for each group': 'groups/attachments/keeper-file-transfer.ts KEPT_BYTES',
+    'Further files that `notKept` lists': 'groups/attachments/keeper-file-transfer.ts MAX_RECENT',
+    'Age up to which `notKept` lists them': 'groups/attachments/keeper-file-transfer.ts RECENT_MS',
     'Sealed boxes that wait for one device': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
     'Sealed boxes of one writer': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
@@ -179,9 +181,9 @@ const ELSEWHERE = {
     'Sockets at one listening address, by default': 'transport/ws/ws.ts DEFAULT_MAX_SOCKETS',
     'Time slice of one peer when many keep the node busy. Strangers share one.':
       'transport/links/read-scheduler.ts TURN_MS',
-    'Delay before a [purge](storage.md#erased-content)': 'store/purge/purger.ts PURGE_DELAY_MS',
-    'Purges in a burst': 'store/purge/purger.ts PURGE_BURST',
-    'Time between two purges, after that': 'store/purge/purger.ts PURGE_INTERVAL_MS',
+    'Delay before a [purge](storage.md#erased-content)': 'store/purge/deleted-data-eraser.ts PURGE_DELAY_MS',
+    'Purges in a burst': 'store/purge/deleted-data-eraser.ts PURGE_BURST',
+    'Time between two purges, after that': 'store/purge/deleted-data-eraser.ts PURGE_INTERVAL_MS',
     'Commands that are connected to a node at once': 'node/control/server.ts MAX_CONNECTIONS',
     'One request of a command': 'node/control/socket-path.ts MAX_REQUEST_BYTES',
     'Characters of a line on standard input': 'tools/cli/input-text-decoding.ts MAX_LINE_CHARACTERS',

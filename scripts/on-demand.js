@@ -14,7 +14,7 @@ const GROUPS = 'src/groups/group-chunk.ts';
 const TOPICS = 'src/runtime/broadcast/broadcast-chunk.ts';
 /** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
 export const WITH_NODE = [
-  'src/base/util/alarm.ts',
+  'src/base/util/earliest-deadline-timer.ts',
   'src/runtime/exchange/rumor-frame-format.ts',
   'src/marks/rumor-format.ts',
 ];

@@ -22,11 +22,11 @@ import { InviteRedemptionClient } from './invites/invite-redemption-client.ts';
 import type { InviterPort } from './invites/invite-redemption-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
 import { GroupJoiner } from './invites/group-joiner.ts';
-import type { AnyHandle } from './lifecycle/open-group-registry.ts';
+import type { AnyHandle } from './lifecycle/group-handle-registry.ts';
 import { offlineText } from './keepers/client/keeper-status-text.ts';
 import { noGroupError } from './api/refusal-errors.ts';
-import { RunningGroups } from './lifecycle/running-groups.ts';
-import type { RunningPort } from './lifecycle/running-groups.ts';
+import { RunningGroups } from './lifecycle/group-startup-and-upgrade.ts';
+import type { RunningPort } from './lifecycle/group-startup-and-upgrade.ts';
 import type { SchemaValidatingGroupViews } from './api/schema-validating-group-views.ts';
 import { loadSchemaCode, schemaCode } from './api/schema-validator-lazy-import.ts';
 

@@ -14,8 +14,8 @@ import type { MembershipLog } from './membership/membership-log.ts';
 import { V3MembershipLog } from './membership/v3/v3-membership-log.ts';
 import { ROLE_SUPPORT } from './roles/v3-roles-implementation.ts';
 import type { RolesImplementation } from './roles/v3-roles-implementation.ts';
-import { COUNTED_MESSAGES, TIMED_MESSAGES } from './messages/wire.ts';
-import type { MessageCodec } from './messages/wire.ts';
+import { COUNTED_MESSAGES, TIMED_MESSAGES } from './messages/wire-format-codecs.ts';
+import type { MessageCodec } from './messages/wire-format-codecs.ts';
 
 export interface GroupProtocol {
   /** The number in credentials and invites. It also selects the wire format and the key derivation. */

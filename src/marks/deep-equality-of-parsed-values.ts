@@ -1,6 +1,6 @@
 /** Structural comparison of two outputs of a schema. Class instances are compared by their observable state. */
 import { isBytes } from '../base/util/is-bytes.ts';
-import { isPlain } from './payload-encode.ts';
+import { isPlain } from './payload-cbor-encoder.ts';
 
 /**
  * The result of comparing two outputs of a schema. `unknown`: no difference is observable, but the outputs contain

@@ -11,7 +11,7 @@ import { HearsayError } from '../base/errors.ts';
 import { compareOutputs } from './deep-equality-of-parsed-values.ts';
 import type { Comparison } from './deep-equality-of-parsed-values.ts';
 import { oneLine } from './name-validation.ts';
-import { isPlain } from './payload-encode.ts';
+import { isPlain } from './payload-cbor-encoder.ts';
 import { MAX_DEPTH } from './payload-cbor-constants.ts';
 import { validate } from './schema-validation.ts';
 import type { Schema } from './schema-validation.ts';

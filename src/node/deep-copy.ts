@@ -3,7 +3,7 @@
  * caller may reuse its object at once.
  */
 import { isBytes } from '../base/util/is-bytes.ts';
-import { isPlain } from '../marks/payload-encode.ts';
+import { isPlain } from '../marks/payload-cbor-encoder.ts';
 
 /** The recursion limit, which is deeper than any data that can be stored or sent. */
 const MAX_DEPTH = 32;

@@ -3,7 +3,7 @@
  * blocked or labelled, and which person a device belongs to.
  */
 import type { Trust } from '../base/agent.ts';
-import { APP_TRUST, ME } from '../groups/devices/me-agent.ts';
+import { APP_TRUST, ME } from '../groups/devices/device-linking-agent.ts';
 import type { MeHandle } from '../groups/devices/me-handle.ts';
 import type { PeopleLookup } from '../pals/pals-handle.ts';
 import { trustOf } from '../pals/block-and-label-lookup.ts';

@@ -2,9 +2,17 @@
  * Persistence of agent state: reads the saved values and timers of an agent, and converts the changes of a group commit
  * to database operations.
  */
-import { batchesOf, damage, double, checkedValue, readDouble, put, VIEW } from './database/level-helpers.ts';
+import {
+  batchesOf,
+  damage,
+  double,
+  checkedValue,
+  readDouble,
+  put,
+  VIEW,
+} from './database/abstract-level-operations.ts';
 import { withChecksum } from './database/checksum.ts';
-import type { Database, Operation } from './database/level-helpers.ts';
+import type { Database, Operation } from './database/abstract-level-operations.ts';
 import { AgentPart, agentEnd, agentKey, agentOf, agentPart, isKeyOf } from './database/key-layout.ts';
 import { nameOf } from './journal/write-behind.ts';
 import type { SavedAgent } from './store.ts';

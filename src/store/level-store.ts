@@ -18,8 +18,15 @@ import {
   readAgentValues,
   savedAgent,
 } from './agent-state-persistence.ts';
-import { batchesOf, damage, checkedValue, readDouble, readChecked, storeError } from './database/level-helpers.ts';
-import type { Database, Operation } from './database/level-helpers.ts';
+import {
+  batchesOf,
+  damage,
+  checkedValue,
+  readDouble,
+  readChecked,
+  storeError,
+} from './database/abstract-level-operations.ts';
+import type { Database, Operation } from './database/abstract-level-operations.ts';
 import {
   BUCKET_MS,
   hasChecksum,
@@ -33,16 +40,16 @@ import {
   VALUES_RANGES,
 } from './database/key-layout.ts';
 import type { OpenedDatabase } from './database/open-database.ts';
-import { CommitBatch, notWritten } from './commit-batch.ts';
+import { CommitBatch, notWritten } from './pending-journal-record.ts';
 import type { Journal } from './journal/journal-interface.ts';
-import type { JournalRecord, JournalVisitor } from './journal/record.ts';
+import type { JournalRecord, JournalVisitor } from './journal/record-format.ts';
 import { CHECKPOINT_KEY, nameOf, RUMORS_KEY, WriteBehind } from './journal/write-behind.ts';
 import { Compaction } from './seen-log/compaction.ts';
 import type { CompactionState } from './seen-log/compaction.ts';
 import { DiskSpaceReclaimer } from './database/disk-space-reclaimer.ts';
 import { SeenLog } from './seen-log/seen-log.ts';
 import { BatchSequenceNumberAllocator } from './seen-log/batch-sequence-number-allocator.ts';
-import type { Purger } from './purge/purger.ts';
+import type { Purger } from './purge/deleted-data-eraser.ts';
 import { randomHashKey } from './seen/random-hash-key.ts';
 import { IdRing } from './seen/id-ring.ts';
 import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/id-record.ts';
@@ -62,7 +69,7 @@ const NO_IDS = new Uint8Array(0);
  */
 const UNPURGED = '~unpurged';
 
-const loadPurger = /* @__PURE__ */ lazily(() => import('./purge/purger.ts'));
+const loadPurger = /* @__PURE__ */ lazily(() => import('./purge/deleted-data-eraser.ts'));
 
 export class LevelStore implements Store {
   readonly incarnation: string;

@@ -6,7 +6,7 @@ import { findTorn } from '#database';
 import { expect, HearsayError } from '../base/errors.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { NodeLimits } from '../base/limits.ts';
-import { isDamage, rootCause, storeError } from './database/level-helpers.ts';
+import { isDamage, rootCause, storeError } from './database/abstract-level-operations.ts';
 import { openDatabase } from './database/open-database.ts';
 import type { StoreLocation } from './database/open-database.ts';
 import { rescued } from './database/corruption-report.ts';

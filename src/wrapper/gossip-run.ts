@@ -30,7 +30,7 @@ import type { StaticSettings } from './effects/wrapped-agent-effect-router.ts';
 import type { Body, ShownData } from './rumor/decode-body.ts';
 import { RumorValidator } from './rumor/rumor-validator.ts';
 import type { ReceivedRumor } from './rumor/rumor-validator.ts';
-import { GOSSIP_RUMOR } from './rumor/passed-rumor.ts';
+import { GOSSIP_RUMOR } from './rumor/proxy-passing-format.ts';
 import { ConfigChoices } from './saved/cross-device-config.ts';
 import { readHeld } from './saved/held-rumor-format.ts';
 import { hasSubscribed, noteSubscriber } from './saved/known-subscribers.ts';

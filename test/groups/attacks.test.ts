@@ -1,6 +1,6 @@
 /** What a hostile member, or a friend outside of the group, can do. */
 import { describe, expect, test } from '@jest/globals';
-import { BURST, EphemeralLimiter } from '../../src/groups/presence/ephemeral-limiter.ts';
+import { BURST, EphemeralLimiter } from '../../src/groups/presence/ephemeral-message-rate-limiter.ts';
 import { concat } from '../../src/base/util/concat.ts';
 import { contextOf } from '../../src/groups/keys/group-credentials.ts';
 import type { GroupCredentials } from '../../src/groups/keys/group-credentials.ts';

@@ -11,7 +11,7 @@ import type { NodeLimits } from '../../src/base/limits.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { MessageRouter } from '../../src/network/peers/wire/router.ts';
 import { seededRandom } from '../../src/base/random.ts';
-import type { AnyLevel } from '../../src/store/database/level-helpers.ts';
+import type { AnyLevel } from '../../src/store/database/abstract-level-operations.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import type { Store } from '../../src/store/store.ts';
 import { ManualClock } from './clock.ts';

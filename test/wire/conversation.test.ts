@@ -14,7 +14,7 @@ import type { GroupCredentials } from '../../src/groups/keys/group-credentials.t
 import { authorOf, bodyOf, hasValidSignature, Keyring, signed } from '../../src/groups/keys/group-crypto.ts';
 import type { EnvelopeUse } from '../../src/groups/keys/group-crypto.ts';
 import { protocolOf } from '../../src/groups/protocol-versions.ts';
-import { ephemeralOf, syncMessagesOf } from '../../src/groups/messages/wire.ts';
+import { ephemeralOf, syncMessagesOf } from '../../src/groups/messages/wire-format-codecs.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { issueCertificate } from '../../src/transport/channel/static-key-certificate.ts';
 import { FrameCipher, REKEY_AFTER } from '../../src/transport/channel/channel.ts';

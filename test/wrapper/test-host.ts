@@ -4,7 +4,7 @@
 import { isObservable } from 'rxjs';
 import type { Agent, Bowl, Effect, Emission, Effects, ReadRumor, Report, Seen, Sign } from '../../src/base/agent.ts';
 import { HEAD_BYTES, ID_AT, recordOf } from '../../src/runtime/exchange/rumor-frame-format.ts';
-import { effectList } from '../../src/runtime/host/state/check-effects.ts';
+import { effectList } from '../../src/runtime/host/state/effect-validation.ts';
 import type { PeerId, RumorId } from '../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';

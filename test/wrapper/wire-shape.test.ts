@@ -9,7 +9,7 @@ import { defineMarks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { encodeRumor } from '../../src/marks/rumor-format.ts';
-import { passedRumor } from '../../src/wrapper/rumor/passed-rumor.ts';
+import { passedRumor } from '../../src/wrapper/rumor/proxy-passing-format.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import { BOB, CAT, DAN } from './core/names.ts';
 import { distance } from './distance.ts';

@@ -7,7 +7,7 @@ import { defineMarks } from '../../src/marks/define-marks.ts';
 import type { Marks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
-import { passedRumor } from '../../src/wrapper/rumor/passed-rumor.ts';
+import { passedRumor } from '../../src/wrapper/rumor/proxy-passing-format.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import type { GossipOptions } from '../../src/wrapper/with-gossip.ts';
 import { TestHost } from './test-host.ts';

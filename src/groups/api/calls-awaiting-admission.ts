@@ -8,7 +8,7 @@ import type { Observable } from 'rxjs';
 import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { PresenceDriver } from '../presence/presence-driver.ts';
+import type { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import { refusalOf } from './refusal-errors.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';

@@ -30,7 +30,7 @@ import { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group-types.ts';
 import type { Companion, HandlePort } from './group-handle-ports.ts';
-import { PresenceDriver } from '../presence/presence-driver.ts';
+import { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
 import { HistoryView } from '../history/history-view.ts';
 import { History } from '../history/history.ts';
 import { CallsAwaitingAdmission } from './calls-awaiting-admission.ts';
@@ -45,7 +45,7 @@ import type { RoleCalls } from '../roles/role-calls.ts';
 import { Sending } from './sending.ts';
 import { AppReplicaRegistry } from './app-replica-registry.ts';
 import { MemberAndSyncState } from './member-and-sync-state.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /** The most events that are buffered for an app that has not subscribed to `events$` (our choice). */
 const MAX_BUFFERED_EVENTS = 16;

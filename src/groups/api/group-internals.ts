@@ -12,7 +12,7 @@ import type { Group, GroupEvent } from '../group-types.ts';
 import type { Companion } from './group-handle-ports.ts';
 import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /** Runs commands that may use only the named properties and methods of the group's core. */
 interface Commands<Members extends keyof GroupCore> {

@@ -9,8 +9,8 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent } from '../group-types.ts';
 import type { Companion } from './group-handle-ports.ts';
 import { updatesForFiles } from '../attachments/app-entries-as-messages.ts';
-import { PRESENCE_KINDS } from '../presence/presence-driver.ts';
-import type { PresenceDriver } from '../presence/presence-driver.ts';
+import { PRESENCE_KINDS } from '../presence/heartbeat-sender-and-receiver.ts';
+import type { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import type { CallsAwaitingAdmission } from './calls-awaiting-admission.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
@@ -18,7 +18,7 @@ import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import { TICK_MS } from '../presence/failure-detector.ts';
 import type { AppReplicaRegistry } from './app-replica-registry.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /**
  * How long a tick may be overdue, in ms (our choice). After that, the browser is assumed to throttle the timers of a

@@ -18,7 +18,7 @@ import type { GroupEvent, Keeper, Message, Person } from '../group-types.ts';
 import { FILE } from '../core/group-shell.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { keeperCode$ } from '../keepers/client/keeper-client-lazy-import.ts';
-import type { KeeperFiles, KeeperFilesPort } from './keeper-files.ts';
+import type { KeeperFiles, KeeperFilesPort } from './keeper-file-transfer.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';

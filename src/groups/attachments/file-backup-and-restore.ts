@@ -8,7 +8,7 @@ import { folderNameOf } from '../files/group-files-lazy-import.ts';
 import { chunksIn, HashList } from '../files/file-chunker.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SavedValuesView } from '../../runtime/broadcast/saved-values-view.ts';
-import { Blocks } from '../messages/storage-blocks.ts';
+import { Blocks } from '../messages/on-disk-layout.ts';
 import type { GroupCredentials } from '../keys/group-credentials.ts';
 import { FileIndex } from './file-index.ts';
 import { MessageLog } from '../messages/message-log.ts';

@@ -3,7 +3,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { GroupEvent, Keeper } from '../group-types.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { Member, MemberRole } from '../membership/membership-log.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /** A current or former member, with all of that person's devices. */
 export interface KnownPerson {

@@ -13,7 +13,7 @@ import type { MessageStore } from '../messages/message-store.ts';
 import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import type { EphemeralMessages } from '../presence/ephemeral-messages.ts';
-import { OwnSequence } from '../messages/own-sequence.ts';
+import { OwnSequence } from '../messages/sequence-number-allocator.ts';
 import type { PacketBatcher } from '../sync/packet-batcher.ts';
 import type { HeartbeatPlan } from '../presence/failure-detector.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';

@@ -3,14 +3,14 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import type { ClosedBlock } from '../messages/app-entry-log.ts';
-import { BLOCK, indexOf, messageKey, savedMessage } from '../messages/storage-blocks.ts';
-import type { Blocks } from '../messages/storage-blocks.ts';
+import { BLOCK, indexOf, messageKey, savedMessage } from '../messages/on-disk-layout.ts';
+import type { Blocks } from '../messages/on-disk-layout.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { LazilyDecodedEntry } from '../messages/lazily-decoded-entry.ts';
 import type { SavedRun } from '../messages/lazily-decoded-entry.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
-import type { MessageCodec } from '../messages/wire.ts';
+import type { MessageCodec } from '../messages/wire-format-codecs.ts';
 
 /** The key prefix of the values that the app and the handle save. */
 export const APP_VALUES = 'app/';

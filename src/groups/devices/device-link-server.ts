@@ -9,8 +9,8 @@ import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Invites } from '../../pals/invites.ts';
 import { TOKEN_BYTES } from '../../pals/messages.ts';
-import { LINK_MS } from './me-agent.ts';
-import type { DeviceLinkAnswer, DeviceLinkRequest } from './me-agent.ts';
+import { LINK_MS } from './device-linking-agent.ts';
+import type { DeviceLinkAnswer, DeviceLinkRequest } from './device-linking-agent.ts';
 import type { Me, Newcomer } from './me-types.ts';
 
 export interface DeviceLinkServerPort {

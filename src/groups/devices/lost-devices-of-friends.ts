@@ -5,7 +5,7 @@
  */
 import { idOfGroup } from '../keys/group-credentials.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
-import type { RunningGroups } from '../lifecycle/running-groups.ts';
+import type { RunningGroups } from '../lifecycle/group-startup-and-upgrade.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
 

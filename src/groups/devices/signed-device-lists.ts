@@ -16,9 +16,9 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
-import { noteCause } from './pal-add-drop-causes.ts';
+import { noteCause } from './pal-change-reasons.ts';
 import type { DeviceLoss } from './lost-devices-of-friends.ts';
-import { FRIEND, YOUR_DEVICES } from './me-agent.ts';
+import { FRIEND, YOUR_DEVICES } from './device-linking-agent.ts';
 
 export interface SignedDeviceList {
   readonly creator: PeerId;

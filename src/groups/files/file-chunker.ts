@@ -7,7 +7,7 @@ import { MAX_FILE_BYTES } from './attachment.ts';
 import { CHUNK_BYTES } from './chunk-layout-and-hashes.ts';
 import type { FileSource } from './storage/file-store.ts';
 import { unreadable } from './io-errors.ts';
-import { badSource, viewOf } from './attach-input-checks.ts';
+import { badSource, viewOf } from './attachment-source-validation.ts';
 
 /** Builds the hash list of a file whose chunks are added in order. */
 export class HashList {

@@ -15,7 +15,7 @@ import { closed, gone, takenBack } from './file-errors.ts';
 import type { Files } from './file-transfer-io-adapter.ts';
 import type { FileProgress, FilesPort, GroupFile, LoadOptions } from './file-api-interfaces.ts';
 import type { FileSource } from './storage/file-store.ts';
-import { sourceOf } from './attach-input-checks.ts';
+import { sourceOf } from './attachment-source-validation.ts';
 
 /** A file to delete, because its messages were taken back. */
 export interface Erasure {

@@ -4,7 +4,7 @@ import type { Observable } from 'rxjs';
 import { expectCount } from '../api/group-options.ts';
 import type { GroupOptions, Message } from '../group-types.ts';
 import type { History } from './history.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /**
  * The default number of older messages that one call of `showOlder` adds to the visible history (our choice). They fill

@@ -10,7 +10,7 @@ import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import type { Validated } from '../../marks/schema-validation.ts';
 import { ChangeIndex, isFinal } from '../messages/change-index.ts';
-import { appliesTo, DuplicateMessages, forkOrigin } from '../messages/duplicate-messages.ts';
+import { appliesTo, DuplicateMessages, forkOrigin } from '../messages/re-signed-copy-deduplication.ts';
 import type { GroupEvent, Message } from '../group-types.ts';
 import { idOf } from '../messages/message-log.ts';
 import type { MessageChange, Entry } from '../messages/message-log.ts';
@@ -23,7 +23,7 @@ import { Receipts } from '../messages/receipts.ts';
 import type { ReceiptNumbers } from '../messages/receipts.ts';
 import { schemaCode } from '../api/schema-validator-lazy-import.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /**
  * A message that waits to be copied into this group's log. The user wrote it in a private group of the same name, with

@@ -2,8 +2,8 @@
  * The code-splitting entry for the code that winds a group down. It is needed when this device has left a group while
  * no member was reachable to be told, and when a group is replaced by a merge or a protocol upgrade.
  */
-export { PendingLeaves } from './pending-leaves.ts';
+export { PendingLeaves } from './unconfirmed-group-departures.ts';
 // Re-exporting from `group-chunk.ts` makes bundlers keep the code that this entry shares with it in one chunk.
 export { runGroup } from '../group-chunk.ts';
 export { PredecessorGroups } from './predecessor-groups.ts';
-export { reportMissedUpgrades } from './report-members-not-upgraded.ts';
+export { reportMissedUpgrades } from './missed-upgrade-detector.ts';

@@ -8,7 +8,7 @@ import type { Predecessor } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { bridgeToSuccessor } from './previous-topic-bridge.ts';
-import type { AnyHandle } from './open-group-registry.ts';
+import type { AnyHandle } from './group-handle-registry.ts';
 
 export class PredecessorGroups {
   readonly #name: string;

@@ -16,7 +16,7 @@ import type { EpochStart } from '../keys/rotation-schedule.ts';
 import { MAILBOX_SECRET, KEY_ROTATION } from '../core/saved-group.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
-import { listOf } from '../messages/wire.ts';
+import { listOf } from '../messages/wire-format-codecs.ts';
 
 export interface GroupMembersPort {
   readonly our: PeerId;

@@ -4,12 +4,12 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { Grant } from './grants.ts';
-import { KeyAccess, lineOf } from '../keys/key-access.ts';
-import type { KeyRules } from '../keys/key-access.ts';
+import { KeyAccess, lineOf } from '../keys/access-and-rotation-policy.ts';
+import type { KeyRules } from '../keys/access-and-rotation-policy.ts';
 import type { Expulsion, Member } from './membership-log.ts';
 import { lastOf, personAt } from './membership-state.ts';
 import type { MembershipState, EvaluatedGrant } from './membership-state.ts';
-import { isSingledOut } from './singled-out-devices.ts';
+import { isSingledOut } from './individually-removed-devices.ts';
 import { byAge } from './statement-types.ts';
 import type {
   Add,

@@ -7,7 +7,7 @@
  * stored here, it is known to be missing, which the code calls a hole.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { BLOCK } from './storage-blocks.ts';
+import { BLOCK } from './on-disk-layout.ts';
 import { lowerBound, withNumber } from './entry-binary-search-and-merge.ts';
 
 /**

@@ -8,14 +8,14 @@ import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { AppEntryLog } from './app-entry-log.ts';
-import { numbersOf } from './storage-blocks.ts';
+import { numbersOf } from './on-disk-layout.ts';
 import { lowerBound } from './entry-binary-search-and-merge.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
-import type { VoidQuota } from '../roles/void-quota.ts';
+import type { VoidQuota } from '../roles/void-entry-quota.ts';
 import { appBlocksKey, closedBlocksKey } from '../core/saved-group.ts';
 import type { AskedReplica, AntiEntropy } from '../sync/anti-entropy.ts';
-import { listOf } from './wire.ts';
+import { listOf } from './wire-format-codecs.ts';
 
 /**
  * The replica name under which this device asks its neighbours, through anti-entropy, for app entries that it knows to

@@ -8,14 +8,14 @@
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { forkedIdOf, forkOrigin, partsOfOrigin } from './duplicate-messages.ts';
+import { forkedIdOf, forkOrigin, partsOfOrigin } from './re-signed-copy-deduplication.ts';
 import { idOf } from './message-log.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';
 import { isLinkTo, shortHashOfMessage } from '../keys/group-crypto.ts';
 import { isRecord } from '../sync/summaries.ts';
 import type { AskedReplica } from '../sync/anti-entropy.ts';
-import { listOf } from './wire.ts';
-import type { MessageCodec } from './wire.ts';
+import { listOf } from './wire-format-codecs.ts';
+import type { MessageCodec } from './wire-format-codecs.ts';
 
 /**
  * The replica name that a device puts into an anti-entropy `want` to repair a fork of its own log. A fork means that

@@ -9,7 +9,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { maxBy } from '../../base/util/fair-eviction.ts';
 import { AppEntryLog, isOfApp } from './app-entry-log.ts';
 import type { ClosedBlock } from './app-entry-log.ts';
-import { BLOCK } from './storage-blocks.ts';
+import { BLOCK } from './on-disk-layout.ts';
 import { merged, lowerBound, withNumber } from './entry-binary-search-and-merge.ts';
 
 /** An edit or a take-back of an earlier message of the same person. */

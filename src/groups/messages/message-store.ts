@@ -6,7 +6,7 @@ import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { AppEntryManager } from './app-entry-manager.ts';
 import { isOfApp } from './app-entry-log.ts';
-import { Blocks } from './storage-blocks.ts';
+import { Blocks } from './on-disk-layout.ts';
 import type { Eraser } from './erasure/eraser.ts';
 import { brokenKey } from './fork-repair.ts';
 import { floorKey } from './message-log.ts';
@@ -17,7 +17,7 @@ import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { Tombstones, TOMBSTONES } from './tombstones.ts';
 import type { TombstonesPort } from './tombstones.ts';
-import type { VoidQuota } from '../roles/void-quota.ts';
+import type { VoidQuota } from '../roles/void-entry-quota.ts';
 import { HAS_EXTENDED } from '../core/saved-group.ts';
 import { isLinkTo } from '../keys/group-crypto.ts';
 

@@ -8,7 +8,7 @@ import type { Entry } from './message-log.ts';
 import { idsOf, wantedBy } from '../sync/built-in-replicas.ts';
 import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';
 import type { SetReplica } from '../sync/anti-entropy.ts';
-import { listOf } from './wire.ts';
+import { listOf } from './wire-format-codecs.ts';
 
 /** The name of the tombstones' replica in anti-entropy, and the database key under which they are saved. */
 export const TOMBSTONES = 'retractions';

@@ -6,7 +6,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { EphemeralLimiter } from './ephemeral-limiter.ts';
+import { EphemeralLimiter } from './ephemeral-message-rate-limiter.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
@@ -19,8 +19,8 @@ import { authorOf } from '../keys/group-crypto.ts';
 import { HeartbeatPayloads } from './heartbeat-payloads.ts';
 import { isSame } from '../sync/summaries.ts';
 import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
-import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire-format-codecs.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /** The limiter's key for all unknown authors, who share one rate limit. */
 const SOMEBODY = 'somebody';

@@ -16,7 +16,7 @@ import type { MembershipLog } from '../membership/membership-log.ts';
 import { fieldsOf } from './failure-detector.ts';
 import type { HeartbeatPlan } from './failure-detector.ts';
 import { PART_BYTES } from '../sync/summaries.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';
 
 /**

@@ -10,7 +10,7 @@ import type { GroupUpdate } from '../core/group-update-types.ts';
 import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
 import { VoidEntryFilter } from './void-entry-filter.ts';
-import { VoidQuota } from './void-quota.ts';
+import { VoidQuota } from './void-entry-quota.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
 /**

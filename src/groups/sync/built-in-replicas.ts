@@ -10,7 +10,7 @@ import { AUTHOR_BYTES, hasValidSignature } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import { isRecord } from './summaries.ts';
 import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './anti-entropy.ts';
-import { listOf } from '../messages/wire.ts';
+import { listOf } from '../messages/wire-format-codecs.ts';
 
 /**
  * The most membership statements merged from one delta, since each costs a signature check. That is enough for a full

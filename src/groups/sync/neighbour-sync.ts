@@ -25,7 +25,7 @@ import type { Keyring } from '../keys/group-crypto.ts';
 import { SHARED } from './app-replicas.ts';
 import { AntiEntropy } from './anti-entropy.ts';
 import type { SyncMessage, AntiEntropyPort } from './anti-entropy.ts';
-import { listOf, syncMessagesOf } from '../messages/wire.ts';
+import { listOf, syncMessagesOf } from '../messages/wire-format-codecs.ts';
 
 const TOO_LARGE = ' has more than 4 MiB, so members who lack it do not get it';
 

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PART_BYTES } from './summaries.ts';
 import type { SyncMessage } from './anti-entropy.ts';
-import { packetOf } from '../messages/wire.ts';
+import { packetOf } from '../messages/wire-format-codecs.ts';
 
 export interface PacketsPort {
   /** Whether the neighbour speaks version 1 of anti-entropy, which cannot read packets of several messages. */

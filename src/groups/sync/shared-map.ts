@@ -12,7 +12,7 @@ import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { authorOf, bodyOf, shortHash } from '../keys/group-crypto.ts';
 import { isRecord } from './summaries.ts';
 import type { Replica } from './anti-entropy.ts';
-import { listOf } from '../messages/wire.ts';
+import { listOf } from '../messages/wire-format-codecs.ts';
 
 export interface MapEntry {
   readonly id: string;

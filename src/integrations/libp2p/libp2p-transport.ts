@@ -6,7 +6,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../../transport/address/address.ts';
-import { DataConnection } from '../../transport/rtc/data-connection.ts';
+import { DataConnection } from '../../transport/rtc/data-channel-connection.ts';
 import { listenFailed, unreachable } from '../../transport/transport.ts';
 import type { Connection, Listening, Transport } from '../../transport/transport.ts';
 import { frame, MessageReader } from './framing.ts';

@@ -11,7 +11,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { GroupEvent, Person } from '../../groups/group-types.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
-import type { EphemeralMessage } from '../../groups/messages/wire.ts';
+import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { kindOf } from './ephemeral-message-kind.ts';

@@ -8,7 +8,7 @@ import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Group } from '../../groups/group-types.ts';
 import { AwarenessSync } from './awareness-sync.ts';
 import { DocumentReplica } from './document-replica.ts';
-import { awarenessOf } from './provider-awareness.ts';
+import { awarenessOf } from './awareness-factory.ts';
 import { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ProviderEmitter } from './provider-events.ts';
 import { yjsOf } from './find-yjs-library-copy.ts';

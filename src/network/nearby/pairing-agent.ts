@@ -7,7 +7,7 @@ import { poke, refuse } from '../../base/agent.ts';
 import type { Agent, Effect } from '../../base/agent.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { PairingEffect, PairingInput, Pairing } from './pairing.ts';
+import type { PairingEffect, PairingInput, Pairing } from './numeric-comparison-pairing.ts';
 
 export const NEARBY = 'nearby';
 /**

@@ -10,8 +10,8 @@ import type { PeerId } from '../../base/ids.ts';
 import { nearbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
 import { pairingHashes } from './blinded-ids.ts';
 import { COMMAND, pairingAgent, NEARBY } from './pairing-agent.ts';
-import { Pairing } from './pairing.ts';
-import type { PairingInput } from './pairing.ts';
+import { Pairing } from './numeric-comparison-pairing.ts';
+import type { PairingInput } from './numeric-comparison-pairing.ts';
 import type { DiscoveredPerson } from './discovery-core.ts';
 import type { Greeted, NearbyPerson, NearbyPort } from './nearby-types.ts';
 

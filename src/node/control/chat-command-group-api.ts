@@ -12,8 +12,8 @@ import { peerId } from '../../base/ids.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { isMeantAsLink } from './socket-path.ts';
 import { removeMember } from './remove-member.ts';
-import { changeRole, leaveGroup, rolesOf } from './role-changes.ts';
-import type { RoleChange, ShownRoles } from './role-changes.ts';
+import { changeRole, leaveGroup, rolesOf } from './role-change-requests.ts';
+import type { RoleChange, ShownRoles } from './role-change-requests.ts';
 
 /**
  * How many of the latest stored messages the `chat` command prints when it starts (our choice). They fill about one

@@ -2,7 +2,7 @@
 import type { App } from '../app-handle.ts';
 import type { SavedGroup } from '../../groups/invites/group-registry-agent.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
-import type { PalLinkStatus } from '../../network/peers/connections/pal-status.ts';
+import type { PalLinkStatus } from '../../network/peers/connections/pal-link-status.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-agent-config-client.ts';
 

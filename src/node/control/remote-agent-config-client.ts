@@ -5,7 +5,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
-import { CONFIG_PATH as UNRESERVED_PATH } from '../topics/serve-config-to-admins.ts';
+import { CONFIG_PATH as UNRESERVED_PATH } from '../topics/legacy-config-endpoint.ts';
 
 /**
  * How long to wait for another node to send the gossip config of one of its agents. It equals the default of

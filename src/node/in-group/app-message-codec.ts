@@ -13,7 +13,7 @@ import { APP_ENTRY } from '../../groups/messages/app-entry-log.ts';
 import type { MessageFields } from '../../groups/messages/message-log.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
 import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
-import { encodePayload, kindOf } from '../../marks/payload-encode.ts';
+import { encodePayload, kindOf } from '../../marks/payload-cbor-encoder.ts';
 import type { Schema } from '../../marks/schema-validation.ts';
 import type { Random } from '../../base/random.ts';
 

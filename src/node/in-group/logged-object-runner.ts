@@ -14,8 +14,8 @@ import { andThen, attempt, inSequence } from '../../wrapper/object/maybe-promise
 import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
 import { noConfig } from './app-log-view.ts';
 import type { AppLogView, GroupRun, Task } from './app-log-view.ts';
-import { LoggedCalls } from './logged-calls.ts';
-import type { GroupCall } from './logged-calls.ts';
+import { LoggedCalls } from './logged-object-call-reader.ts';
+import type { GroupCall } from './logged-object-call-reader.ts';
 import { newSession, payloadOf } from './app-message-codec.ts';
 
 type Result = MaybePromise<readonly Effect[]>;

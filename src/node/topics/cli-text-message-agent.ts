@@ -9,7 +9,7 @@ import type { Heard } from '../../marks/define-marks.ts';
 import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { withNonce, contentOf, invent, topicMarks } from './topic-message-format.ts';
 import type { TopicMarks } from './topic-message-format.ts';
-import { CONFIG_PATH, shownConfig } from './serve-config-to-admins.ts';
+import { CONFIG_PATH, shownConfig } from './legacy-config-endpoint.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';

@@ -10,7 +10,7 @@ import { withGossip } from '../../wrapper/with-gossip.ts';
 import type { GossipAgent } from '../../wrapper/with-gossip.ts';
 import { contentOf, invent, topicMarks } from './topic-message-format.ts';
 import type { TopicMessage, TopicMarks } from './topic-message-format.ts';
-import { CONFIG_PATH, shownConfig } from './serve-config-to-admins.ts';
+import { CONFIG_PATH, shownConfig } from './legacy-config-endpoint.ts';
 
 /** The mark of the poke that asks the topic's agent to publish a message. Its data are a {@link PublishRequest}. */
 export const SAY = 'say';

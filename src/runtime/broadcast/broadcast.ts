@@ -7,7 +7,7 @@
  * with `durable-values.ts`, and then publishes it. I/O adapter.
  */
 import type { Report } from '../../base/agent.ts';
-import { Alarm } from '../../base/util/alarm.ts';
+import { Alarm } from '../../base/util/earliest-deadline-timer.ts';
 import type { Clock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { RumorFrameReader, HEAD_BYTES, RUMOR } from '../exchange/rumor-frame-format.ts';

@@ -21,7 +21,7 @@ import { BroadcastRegistry, topicOf } from './broadcast-registry.ts';
 import type { OverlayMembership } from './broadcast-registry.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
-import { accessOf, isOpenPath, refusalFor } from './subscriptions/access.ts';
+import { accessOf, isOpenPath, refusalFor } from './subscriptions/access-control.ts';
 import type { RumorSubscriberTracker } from './subscriptions/rumor-subscriber-tracker.ts';
 import { maxWireBytes, OutgoingFact } from './subscriptions/outgoing-fact.ts';
 import { Subscriber } from './subscriptions/incoming-subscriptions.ts';

@@ -11,7 +11,7 @@ import type { OverlayMembership } from './broadcast-registry.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import { CrashLoopGuard } from './rumors/crash-loop-guard.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
-import type { Access } from './subscriptions/access.ts';
+import type { Access } from './subscriptions/access-control.ts';
 import { RumorSubscriberTracker } from './subscriptions/rumor-subscriber-tracker.ts';
 import { Subscriptions } from './subscriptions/incoming-subscriptions.ts';
 import type { Subscriber } from './subscriptions/incoming-subscriptions.ts';

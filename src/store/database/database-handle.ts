@@ -3,7 +3,7 @@
  * node's option `store`).
  */
 import type { Journal } from '../journal/journal-interface.ts';
-import type { Database } from './level-helpers.ts';
+import type { Database } from './abstract-level-operations.ts';
 
 /**
  * Makes a failed database writable again, or rejects with the reason. A browser may close its database at any time, and

@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.ts';
 import { JOURNAL_PREFIX } from '../journal/journal-file.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
-import { DATABASE_FOLDER, damage, isDamage, storeError, VIEW } from './level-helpers.ts';
-import type { Database } from './level-helpers.ts';
+import { DATABASE_FOLDER, damage, isDamage, storeError, VIEW } from './abstract-level-operations.ts';
+import type { Database } from './abstract-level-operations.ts';
 import { agentOf, BUCKET_MS, hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY } from './key-layout.ts';
-import { loadLevel } from './load-level.ts';
+import { loadLevel } from './leveldb-module-loader.ts';
 import { withoutChecksum } from './checksum.ts';
 
 /** Statistics of a database. The sizes of entries count keys and values, before LevelDB compresses them. */

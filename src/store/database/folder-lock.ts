@@ -6,7 +6,7 @@
 import { mkdtemp, open, readFile, realpath, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loadLevel } from './load-level.ts';
+import { loadLevel } from './leveldb-module-loader.ts';
 
 const LOCK_FILE = 'LOCK';
 

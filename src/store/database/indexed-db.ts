@@ -4,10 +4,10 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
-import { IndexedDbLevel } from '../../base/platform/indexed-db-level.ts';
+import { IndexedDbLevel } from '../../base/platform/leveldb-api-on-indexeddb.ts';
 import { JournalInDatabase } from '../journal/journal-in-database.ts';
-import { rootCause, VIEW } from './level-helpers.ts';
-import type { Database } from './level-helpers.ts';
+import { rootCause, VIEW } from './abstract-level-operations.ts';
+import type { Database } from './abstract-level-operations.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { lockForTab } from './tab-lock.ts';
 

@@ -8,11 +8,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { makeDirectory } from '../../base/util/mkdir.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { JournalFile } from '../journal/journal-file.ts';
-import { damage, DATABASE_FOLDER, rootCause, storeError } from './level-helpers.ts';
-import type { Database } from './level-helpers.ts';
+import { damage, DATABASE_FOLDER, rootCause, storeError } from './abstract-level-operations.ts';
+import type { Database } from './abstract-level-operations.ts';
 import { holdFolder, withLock } from './folder-lock.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
-import { loadLevel } from './load-level.ts';
+import { loadLevel } from './leveldb-module-loader.ts';
 import { expectFreeSpace, Reopener } from './write-failure-recovery.ts';
 
 export { recoveryOf } from './write-failure-recovery.ts';

@@ -5,8 +5,8 @@
  */
 import { ID_BYTES } from '../../base/ids.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
-import { damage, VIEW } from './level-helpers.ts';
-import type { Database, Operation } from './level-helpers.ts';
+import { damage, VIEW } from './abstract-level-operations.ts';
+import type { Database, Operation } from './abstract-level-operations.ts';
 import {
   hasChecksum,
   kindOf,
@@ -92,7 +92,7 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
  * makes that release refuse the database.
  *
  * Schema 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain-format.ts).
- * Schema 4 to 5: a group's older messages are stored in blocks (src/groups/messages/storage-blocks.ts).
+ * Schema 4 to 5: a group's older messages are stored in blocks (src/groups/messages/on-disk-layout.ts).
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;

@@ -9,8 +9,8 @@ import { readHex, writeHex } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { JournalInDatabase } from '../journal/journal-in-database.ts';
 import { SOURCES_SECRET_BYTES } from '../seen/sender-hashes-for-fair-eviction.ts';
-import { damage, readChecked, rootCause, put, storeError, VIEW } from './level-helpers.ts';
-import type { AnyLevel, Database } from './level-helpers.ts';
+import { damage, readChecked, rootCause, put, storeError, VIEW } from './abstract-level-operations.ts';
+import type { AnyLevel, Database } from './abstract-level-operations.ts';
 import type { DatabaseHandle } from './database-handle.ts';
 import {
   SOURCES_KEY,

@@ -5,8 +5,8 @@
 import { moveAside, moveBack, repairFiles } from '#database';
 import { CHECKPOINT_KEY } from '../journal/write-behind.ts';
 import { isPackedIds } from '../seen/id-record.ts';
-import { isDamage, storeError, VIEW } from './level-helpers.ts';
-import type { Database } from './level-helpers.ts';
+import { isDamage, storeError, VIEW } from './abstract-level-operations.ts';
+import type { Database } from './abstract-level-operations.ts';
 import { hasChecksum, kindOf, LAST_KEY, logPosition, NEWEST_SCHEMA, SCHEMA_KEY } from './key-layout.ts';
 import { withoutChecksum } from './checksum.ts';
 import type { Rescue } from './corruption-report.ts';

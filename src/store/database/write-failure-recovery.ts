@@ -6,8 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LAST_KEY } from './key-layout.ts';
-import { VIEW } from './level-helpers.ts';
-import type { Database } from './level-helpers.ts';
+import { VIEW } from './abstract-level-operations.ts';
+import type { Database } from './abstract-level-operations.ts';
 
 /**
  * The free disk space that is required before the database is reopened after a failed write (our choice). On opening,

@@ -21,8 +21,8 @@ import { concat } from '../../base/util/concat.ts';
 import { journalKey, journalPosition } from '../database/key-layout.ts';
 import { segmentPlanOf } from './journal-interface.ts';
 import type { Journal, SegmentPlan, Rewritten, Written } from './journal-interface.ts';
-import { gapMarkerOf, encodeRecord, readRecords } from './record.ts';
-import type { JournalRecord, JournalVisitor } from './record.ts';
+import { gapMarkerOf, encodeRecord, readRecords } from './record-format.ts';
+import type { JournalRecord, JournalVisitor } from './record-format.ts';
 
 /**
  * Records larger than this are written and read on the thread pool, so that a slow disk does not block the event loop.

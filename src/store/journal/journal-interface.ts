@@ -3,7 +3,7 @@
  * record survives a crash of the process. The database receives the same changes a little later (write-behind.ts),
  * except for rumors, which stay in the journal. Positions are byte offsets from the very first record, and only rise.
  */
-import type { JournalRecord, JournalVisitor } from './record.ts';
+import type { JournalRecord, JournalVisitor } from './record-format.ts';
 
 /**
  * Called when a record has been written to the journal, or the write has failed.

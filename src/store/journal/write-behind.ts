@@ -3,8 +3,8 @@
  * checkpoint. Until then, the changes exist only in RAM and in the journal.
  */
 import { Buffer, unref } from '#platform';
-import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/level-helpers.ts';
-import type { Database, Operation } from '../database/level-helpers.ts';
+import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/abstract-level-operations.ts';
+import type { Database, Operation } from '../database/abstract-level-operations.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { logKey, valueKey } from '../database/key-layout.ts';
 import { GrowableBuffer } from '../seen-log/growable-buffer.ts';

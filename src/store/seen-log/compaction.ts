@@ -5,8 +5,8 @@
 import { unref } from '#platform';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { readChecked } from '../database/level-helpers.ts';
-import type { Database } from '../database/level-helpers.ts';
+import { readChecked } from '../database/abstract-level-operations.ts';
+import type { Database } from '../database/abstract-level-operations.ts';
 import { BUCKET_MS, bucketOf, isBefore, LOG_START, valueKey } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 import type { SeenSet } from '../seen/seen-set.ts';
@@ -14,7 +14,7 @@ import { TruncationPoints } from './truncation-points.ts';
 import type { SeenLog } from './seen-log.ts';
 import type { BatchSequenceNumberAllocator } from './batch-sequence-number-allocator.ts';
 
-const loadMerging = /* @__PURE__ */ lazily(() => import('./merge-batches.ts'));
+const loadMerging = /* @__PURE__ */ lazily(() => import('./batch-compaction.ts'));
 
 /**
  * How often expired rumor ids are deleted (our choice). Ids expire together in six-hour buckets, so an hourly check is

@@ -10,7 +10,7 @@ import { addConfig } from './commands/config.ts';
 import { addInvites } from './commands/invites.ts';
 import { addLink } from './commands/link-device.ts';
 import { addMe } from './commands/backup.ts';
-import { addNode } from './commands/id-status-peers.ts';
+import { addNode } from './commands/node-status-queries.ts';
 import { addPals } from './commands/pals.ts';
 import { addService } from './commands/print-systemd-unit.ts';
 import type { Simulator } from './commands/sim.ts';

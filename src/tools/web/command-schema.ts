@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { attachmentOf } from '../../groups/files/attachment.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
 import { peerId } from '../../base/ids.ts';
-import { roleChange } from '../../node/control/role-schema.ts';
+import { roleChange } from '../../node/control/role-change-schema.ts';
 import type { PageCommand } from './page-protocol.ts';
 
 /** The longest message text, in characters: a long paragraph. */

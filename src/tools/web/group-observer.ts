@@ -5,7 +5,7 @@ import { attachmentsIn } from '../../groups/files/attachment.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
 import type { Group, GroupEvent, Message as Said, Person as Member } from '../../groups/group-types.ts';
 import { offlineText } from '../../groups/keepers/client/keeper-status-text.ts';
-import { rolesOf } from '../../node/control/role-changes.ts';
+import { rolesOf } from '../../node/control/role-change-requests.ts';
 import { eventText } from './group-event-wording.ts';
 import type { DeliveryView, GroupView, MessageView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';

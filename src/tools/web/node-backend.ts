@@ -15,7 +15,7 @@ import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Newcomer } from '../../groups/devices/me-types.ts';
 import { removeMember } from '../../node/control/remove-member.ts';
-import { changeRole, leaveGroup } from '../../node/control/role-changes.ts';
+import { changeRole, leaveGroup } from '../../node/control/role-change-requests.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
@@ -34,7 +34,7 @@ import type {
   PageSource,
 } from './page-protocol.ts';
 import type { DisplayNames } from './display-name-agent.ts';
-import { personViewsOf, personIdsOf } from './person-views.ts';
+import { personViewsOf, personIdsOf } from './people-list-view-model.ts';
 import { ViewModel } from './view-model.ts';
 import type { FixedFields } from './view-model.ts';
 import { autoGroupName } from './default-gossip-app.ts';

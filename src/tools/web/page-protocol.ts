@@ -8,7 +8,7 @@ import type { FileProgress, GroupFile } from '../../groups/files/file-api-interf
 import type { FileSource } from '../../groups/files/storage/file-store.ts';
 import type { Role } from '../../groups/group-types.ts';
 import type { Device, Me as User, Newcomer } from '../../groups/devices/me-types.ts';
-import type { RoleChange, ShownRoles } from '../../node/control/role-changes.ts';
+import type { RoleChange, ShownRoles } from '../../node/control/role-change-requests.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 
 /**

@@ -23,7 +23,7 @@ import { firstToAnswer } from '../happy-eyeballs.ts';
 import type { Connection, Listening, Visitor } from '../transport.ts';
 import { LinkEffectRunner } from './link-effects.ts';
 import type { OpenLink } from './link-effects.ts';
-import { listLinks } from './list-links.ts';
+import { listLinks } from './connection-statistics.ts';
 import { closed, ConnectionIoAdapter } from './connection-io-adapter.ts';
 import type { OpenConnection, Traffic } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';

@@ -3,7 +3,7 @@ import { Buffer, nextTurn, unref } from '#platform';
 import { unreachable } from '../transport.ts';
 import type { Connection } from '../transport.ts';
 import type { RtcAddress } from './address.ts';
-import type { DataConnection } from './data-connection.ts';
+import type { DataConnection } from './data-channel-connection.ts';
 import type { EndpointDescription, HolePunchOptions } from './ice-dtls-parameters.ts';
 
 /** The timeout of a dial, the same as over WebSockets. */

@@ -6,7 +6,7 @@
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import type { Caller, UdpSender } from './source-address-validation.ts';
-import type { DataConnection } from './data-connection.ts';
+import type { DataConnection } from './data-channel-connection.ts';
 
 export const LOOPBACK = '127.0.0.1';
 /** How long a dialling peer may take to open its WebRTC data channel, once it has proved its source address. */

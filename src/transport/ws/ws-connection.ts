@@ -9,7 +9,7 @@ import { giveBack } from '../../base/util/buffer-pool.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 import { MAX_WS_FRAME_BYTES } from './options.ts';
-import { writeFrame } from './write-frame.ts';
+import { writeFrame } from './frame-writer.ts';
 
 /** The close code of a graceful close (RFC 6455, 7.4.1). */
 const NORMAL_CLOSURE = 1000;

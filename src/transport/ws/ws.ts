@@ -22,7 +22,7 @@ import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
 import { SUBPROTOCOL, wsAddress } from './options.ts';
 import type { WsRefusal, WsTransportOptions } from './options.ts';
-import { limitPendingUpgrades } from './pending-upgrades.ts';
+import { limitPendingUpgrades } from './pending-http-upgrade-limit.ts';
 import { WsConnection } from './ws-connection.ts';
 
 const DEFAULT_MAX_SOCKETS = 1024;

@@ -6,7 +6,7 @@ import { FORBIDDEN } from '../core/hear-tell-enforcement.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
 import { bytesOf } from '../rumor/decode-body.ts';
 import type { Body } from '../rumor/decode-body.ts';
-import { GOSSIP_RUMOR, passedRumor } from '../rumor/passed-rumor.ts';
+import { GOSSIP_RUMOR, passedRumor } from '../rumor/proxy-passing-format.ts';
 import { heldValue } from '../saved/held-rumor-format.ts';
 import {
   CONFIG_KEY,

@@ -17,7 +17,7 @@ import type { SavedRumor } from '../saved/quarantine-entries.ts';
 import { readBody } from './decode-body.ts';
 import type { Body, ShownData } from './decode-body.ts';
 import { KNOWN_KINDS, parseRumor, rumorId } from '../../marks/rumor-format.ts';
-import { parsePassed } from './passed-rumor.ts';
+import { parsePassed } from './proxy-passing-format.ts';
 import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
 
 /** A rumor that came over a link and waits for the agent. */

@@ -9,7 +9,7 @@ import type { RestoredRumor } from '../core/proxy-passing.ts';
 import { bytesOf, readBody } from '../rumor/decode-body.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
-import { parsePassed, passedRumor } from '../rumor/passed-rumor.ts';
+import { parsePassed, passedRumor } from '../rumor/proxy-passing-format.ts';
 import { HELD_KEYS } from './reserved-wires-and-keys.ts';
 
 export function heldValue({

@@ -14,7 +14,7 @@ import { openFileStore } from '../../../src/groups/files/storage/folder-store.ts
 import { LazyGroupFiles } from '../../../src/groups/files/group-files-lazy-import.ts';
 import type { FileProgress, FilesPort, GroupFile } from '../../../src/groups/files/file-api-interfaces.ts';
 import { BUSY, readChunkRequest } from '../../../src/groups/files/chunk-request.ts';
-import { serveFile } from '../../../src/groups/files/streaming/serve-file.ts';
+import { serveFile } from '../../../src/groups/files/streaming/http-file-handler.ts';
 import type { FileStore } from '../../../src/groups/files/storage/file-store.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 

@@ -21,7 +21,7 @@ import { filter, firstValueFrom, lastValueFrom, toArray } from 'rxjs';
 import { z } from 'zod';
 import { createNode, MemoryNetwork, withGossip } from '../../../src/index.ts';
 import type { Attachment, Group, GroupOptions, HearsayNode } from '../../../src/index.ts';
-import { serveFile } from '../../../src/groups/files/streaming/serve-file.ts';
+import { serveFile } from '../../../src/groups/files/streaming/http-file-handler.ts';
 
 interface Post {
   readonly text: string;

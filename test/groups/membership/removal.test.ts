@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
 import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
-import { syncMessagesOf } from '../../../src/groups/messages/wire.ts';
+import { syncMessagesOf } from '../../../src/groups/messages/wire-format-codecs.ts';
 import { Circle, LaterCircle, Member } from '../support/circle.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -8,7 +8,7 @@ import { FILE } from '../../../src/groups/core/group-shell.ts';
 import type { GroupShell } from '../../../src/groups/core/group-shell.ts';
 import { bodyOf } from '../../../src/groups/keys/group-crypto.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
-import type { AnyLevel } from '../../../src/store/database/level-helpers.ts';
+import type { AnyLevel } from '../../../src/store/database/abstract-level-operations.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
 import { Timed } from '../support/timed.ts';

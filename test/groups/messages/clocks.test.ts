@@ -1,6 +1,6 @@
 /** Clocks of members that are wrong, or were. */
 import { describe, expect, test } from '@jest/globals';
-import { EphemeralLimiter } from '../../../src/groups/presence/ephemeral-limiter.ts';
+import { EphemeralLimiter } from '../../../src/groups/presence/ephemeral-message-rate-limiter.ts';
 import type { GroupUpdate } from '../../../src/groups/core/group-update-types.ts';
 import { EphemeralSequenceNumbers } from '../../../src/groups/presence/ephemeral-message-sequence-numbers.ts';
 import { Keyring } from '../../../src/groups/keys/group-crypto.ts';

@@ -7,7 +7,7 @@ import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { MembershipWriter } from '../../../src/groups/membership/membership-writer.ts';
 import { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { RoleEnforcement } from '../../../src/groups/roles/role-enforcement.ts';
-import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-quota.ts';
+import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-entry-quota.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import { HearsayProvider, whenSaved } from '../../../src/integrations/yjs/index.ts';
 import { Timed } from '../support/timed.ts';

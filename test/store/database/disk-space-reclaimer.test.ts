@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { Level } from 'level';
 import { nodeLimits } from '../../../src/base/limits.ts';
-import type { Database } from '../../../src/store/database/level-helpers.ts';
+import type { Database } from '../../../src/store/database/abstract-level-operations.ts';
 import { LOG_START, logKey, logPosition } from '../../../src/store/database/key-layout.ts';
 import { DiskSpaceReclaimer, WORTHWHILE_BYTES } from '../../../src/store/database/disk-space-reclaimer.ts';
 import { openStore } from '../../../src/store/open-store.ts';

@@ -7,7 +7,7 @@ import { Level } from 'level';
 import { MemoryLevel } from 'memory-level';
 import type { HearsayError } from '../../../src/base/errors.ts';
 import { nodeLimits } from '../../../src/base/limits.ts';
-import type { AnyLevel } from '../../../src/store/database/level-helpers.ts';
+import type { AnyLevel } from '../../../src/store/database/abstract-level-operations.ts';
 import { logKey, SCHEMA_KEY, SCHEMA_VERSION } from '../../../src/store/database/key-layout.ts';
 import type { StoreLocation } from '../../../src/store/database/open-database.ts';
 import { setAside } from '../../../src/store/database/repair.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
-import type { JournalVisitor } from '../../../src/store/journal/record.ts';
+import type { JournalVisitor } from '../../../src/store/journal/record-format.ts';
 import { spawnFixture } from '../../support/child.ts';
 
 let dir = '';

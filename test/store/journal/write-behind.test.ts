@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
-import { readDouble } from '../../../src/store/database/level-helpers.ts';
-import type { Database, Operation } from '../../../src/store/database/level-helpers.ts';
+import { readDouble } from '../../../src/store/database/abstract-level-operations.ts';
+import type { Database, Operation } from '../../../src/store/database/abstract-level-operations.ts';
 import { withoutChecksum } from '../../../src/store/database/checksum.ts';
 import { RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
 import { BatchSequenceNumberAllocator } from '../../../src/store/seen-log/batch-sequence-number-allocator.ts';

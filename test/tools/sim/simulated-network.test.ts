@@ -7,7 +7,7 @@ import type { SimulatedNode } from '../../../src/tools/sim/overlay-node-types.ts
 import { componentSizes } from '../../../src/tools/sim/graph-stats.ts';
 import { simulate } from '../../../src/tools/sim/index.ts';
 import { OverlayLatencyModel } from '../../../src/tools/sim/overlay-latency-model.ts';
-import { addHonest } from '../../../src/tools/sim/honest-node.ts';
+import { addHonest } from '../../../src/tools/sim/honest-hyparview-node.ts';
 import { SimulatedNetwork } from '../../../src/tools/sim/simulated-network.ts';
 import type { SimulatedNetworkOptions } from '../../../src/tools/sim/simulated-network.ts';
 

@@ -25,7 +25,7 @@ import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
 import { savedPals, toEffect } from '../../../pals/core-to-agent-effects.ts';
 import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
-import { BOOK_KEY } from '../../../network/peers/addresses/address-manager.ts';
+import { BOOK_KEY } from '../../../network/peers/addresses/record-signing-and-persistence.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { EventChanges, Store } from '../../../store/store.ts';
 import { SavedValuesView } from '../../../runtime/broadcast/saved-values-view.ts';
@@ -34,7 +34,7 @@ import { parseIp } from '../../../transport/address/ip.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import type { BackedUpApp } from './app-state-in-backup.ts';
-import { ME } from '../me-agent.ts';
+import { ME } from '../device-linking-agent.ts';
 
 /** The database and the identity of a node, which does not have to run. */
 export interface NodeOnDisk {

@@ -20,7 +20,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { markApp } from '../user-app-registry.ts';
+import { markApp } from '../user-app-database-markers.ts';
 import { changesOf, readApps } from './app-state-in-backup.ts';
 import type { PauseApp } from './app-state-in-backup.ts';
 import {
@@ -36,11 +36,11 @@ import {
 } from './backup-content.ts';
 import type { BackupContent, NodeOnDisk, EncodedValues } from './backup-content.ts';
 import { bytesOf, decryptBackup, encryptBackup } from './backup-file.ts';
-import { admitOffline, membersOf } from './admit-device-to-stopped-group.ts';
+import { admitOffline, membersOf } from './offline-device-admission.ts';
 import { badBackup, makeWords } from './backup-passphrase.ts';
 import { LAST_BACKUP_KEY } from './last-backup-time.ts';
-import { IS_RESTORED, ME, TRUST } from '../me-agent.ts';
-import { writeName } from '../user-name.ts';
+import { IS_RESTORED, ME, TRUST } from '../device-linking-agent.ts';
+import { writeName } from '../saved-user-name.ts';
 
 export interface Backup {
   /** The bytes of the encrypted backup file. */

@@ -6,7 +6,7 @@ import { hash } from '#ciphers';
 import { concat } from '../../../base/util/concat.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { readHex } from '../../../base/ids.ts';
-import { IndexedDbLevel } from '../../../base/platform/indexed-db-level.ts';
+import { IndexedDbLevel } from '../../../base/platform/leveldb-api-on-indexeddb.ts';
 import { sizeOf } from '../attachment.ts';
 import { chunksOf, HASHES } from '../chunk-layout-and-hashes.ts';
 import { US } from './file-eviction.ts';

@@ -12,7 +12,7 @@ import { isPersonName } from '../../../marks/name-validation.ts';
 import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../../keys/group-credentials.ts';
 import type { SavedGroup } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
-import type { AnyHandle } from '../../lifecycle/open-group-registry.ts';
+import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
 import { refusalOf } from '../../api/refusal-errors.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysOf, offerOf } from './link-keys.ts';

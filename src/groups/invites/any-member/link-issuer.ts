@@ -16,7 +16,7 @@ import { idOfGroup } from '../../keys/group-credentials.ts';
 import type { PeerContact } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { LinkOptions } from '../../api/group-handle-ports.ts';
-import type { AnyHandle } from '../../lifecycle/open-group-registry.ts';
+import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
 import { refusalOf } from '../../api/refusal-errors.ts';
 import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
 import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, withRemovedUser } from './link-keys.ts';

@@ -1,7 +1,7 @@
 /** Sends the keeper requests of a group's core, and feeds the answers back as events. I/O adapter. */
 import type { KeeperAdapterPort, KeeperRequest } from './keeper-ports.ts';
 import { keeperCode$ } from './keeper-client-lazy-import.ts';
-import type { StoreRequests } from './store-requests.ts';
+import type { StoreRequests } from './keeper-request-sender.ts';
 
 export class KeeperAdapter {
   readonly #port: KeeperAdapterPort;

@@ -1,5 +1,5 @@
 /** The code-splitting entry for a group's use of keepers. `keeper-client-lazy-import.ts` decides when it loads. */
 export { createKeeperClient } from './create-keeper-client.ts';
-export { StoreRequests } from './store-requests.ts';
-export { KeeperFiles } from '../../attachments/keeper-files.ts';
+export { StoreRequests } from './keeper-request-sender.ts';
+export { KeeperFiles } from '../../attachments/keeper-file-transfer.ts';
 export { redact } from '../redaction/redact-chain-range.ts';

@@ -10,7 +10,7 @@ import type { Keeper } from '../../group-types.ts';
 import type * as KeeperCode from './keeper-chunk.ts';
 import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';
-import { MailboxKeyDistribution } from '../../keys/mailbox-key-distribution.ts';
+import { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/uploaded-message-index.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
 import type { ChainCursor } from './remote-store-state.ts';

@@ -8,7 +8,7 @@ import { DETACHED_MESSAGES } from '../../messages/erasure/detached-content-forma
 import { idOf } from '../../messages/message-log.ts';
 import type { Entry } from '../../messages/message-log.ts';
 import { AUTHOR_BYTES, headerOf } from '../../keys/group-crypto.ts';
-import { listOf } from '../../messages/wire.ts';
+import { listOf } from '../../messages/wire-format-codecs.ts';
 
 /**
  * Decodes a delta of the message log, and returns the messages whose content can be erased. These are in the format of

@@ -10,8 +10,8 @@ import { bodyOf, shortHash } from '../../keys/group-crypto.ts';
 import { decodeV2Statement } from '../v2/statement-wire.ts';
 import type { SignedStatement } from '../statement-types.ts';
 import { V3MembershipLog } from '../v3/v3-membership-log.ts';
-import { decodeV3Statement } from '../v3/statement-wire.ts';
-import { decodeV1Statement } from '../v1/statement-wire.ts';
+import { decodeV3Statement } from '../v3/statement-codec.ts';
+import { decodeV1Statement } from '../v1/statement-decoder.ts';
 import { translated } from './translation-to-v3.ts';
 
 export class UpgradedMembershipLog extends V3MembershipLog {

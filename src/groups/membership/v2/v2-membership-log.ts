@@ -6,7 +6,7 @@ import { V2Roster } from './v2-roster.ts';
 import { V1Roster } from '../v1/v1-roster.ts';
 import type { SignedV1Statement } from '../v1/v1-roster.ts';
 import { BaseMembershipLog } from '../membership-log-base-class.ts';
-import { decodeV1Statement } from '../v1/statement-wire.ts';
+import { decodeV1Statement } from '../v1/statement-decoder.ts';
 import { shortHash } from '../../keys/group-crypto.ts';
 import { decodeV2Statement } from './statement-wire.ts';
 import type { SignedStatement, Statement } from '../statement-types.ts';

@@ -1,8 +1,8 @@
 /** The members of a group under protocol v2, and the statements that a member can sign about them. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { TranslatedV1 } from '../v1/translation-to-v2.ts';
-import { isLinkKey, lineOf } from '../../keys/key-access.ts';
-import type { KeyRules } from '../../keys/key-access.ts';
+import { isLinkKey, lineOf } from '../../keys/access-and-rotation-policy.ts';
+import type { KeyRules } from '../../keys/access-and-rotation-policy.ts';
 import { BaseRoster } from '../roster-base-class.ts';
 import { personAt } from '../membership-state.ts';
 import type { EvaluatedGrant } from '../membership-state.ts';

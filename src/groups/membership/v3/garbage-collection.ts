@@ -3,12 +3,12 @@
  * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Sans-I/O.
  */
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { isSingledOut } from '../singled-out-devices.ts';
+import { isSingledOut } from '../individually-removed-devices.ts';
 import type { SignedStatement } from '../statement-types.ts';
 import type { V3State } from './members-from-statements.ts';
 import { groupBy } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
-import { isForgettable, isRemoval } from './per-person-evaluation.ts';
+import { isForgettable, isRemoval } from './per-person-statement-validity.ts';
 
 /**
  * The most former members whose grants a device exempts from garbage collection, so that their messages still count. In

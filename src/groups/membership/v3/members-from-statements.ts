@@ -14,7 +14,7 @@ import type { Charter, Release, Removal, Restriction, SignedStatement, Successio
 import { SigningPermissions } from './signing-permissions.ts';
 import { byId } from './grant-tree.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
-import { isRemoval, kindOf, retainedOf, standingOf } from './per-person-evaluation.ts';
+import { isRemoval, kindOf, retainedOf, standingOf } from './per-person-statement-validity.ts';
 
 /**
  * The most `add` statements that count, including ended grants. Nodes that follow the protocol stop inviting at half

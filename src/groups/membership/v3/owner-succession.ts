@@ -6,7 +6,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { byAge, CREATION } from '../statement-types.ts';
 import type { Removal, SignedStatement, Succession } from '../statement-types.ts';
 import { pinsOf, V3State } from './members-from-statements.ts';
-import { isRemoval } from './per-person-evaluation.ts';
+import { isRemoval } from './per-person-statement-validity.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /**

@@ -13,9 +13,9 @@ import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
 import { V3RoleView } from './v3-role-view.ts';
 import type { LastOf } from './v3-role-view.ts';
-import { bodyFor } from './statement-wire.ts';
+import { bodyFor } from './statement-codec.ts';
 import { withTerms } from './build-charter-or-succession.ts';
-import { kindOf, QUOTAS } from './per-person-evaluation.ts';
+import { kindOf, QUOTAS } from './per-person-statement-validity.ts';
 
 export class RoleStatements {
   readonly #roles: V3RoleView;

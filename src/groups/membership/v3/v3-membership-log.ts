@@ -7,7 +7,7 @@ import { CREATION } from '../statement-types.ts';
 import type { Statement } from '../statement-types.ts';
 import { V3Roster } from './v3-roster.ts';
 import { V3RoleView } from './v3-role-view.ts';
-import { bodyFor, decodeV3Statement } from './statement-wire.ts';
+import { bodyFor, decodeV3Statement } from './statement-codec.ts';
 
 /**
  * The size in bytes of the largest statement that still fits in a sealed box together with an epoch secret. Statements

@@ -7,7 +7,7 @@ import type { RoleTerms } from './signing-permissions.ts';
 import type { V3State } from './members-from-statements.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
-import { bodyFor } from './statement-wire.ts';
+import { bodyFor } from './statement-codec.ts';
 
 export type LastOf = (device: PeerId) => number;
 

@@ -3,8 +3,8 @@
  * (docs/protocol/membership.md, "Rules for signing"). `role-statements.ts` has the statements about roles. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { lineOf } from '../../keys/key-access.ts';
-import type { KeyRules } from '../../keys/key-access.ts';
+import { lineOf } from '../../keys/access-and-rotation-policy.ts';
+import type { KeyRules } from '../../keys/access-and-rotation-policy.ts';
 import { RANKS } from '../devices-by-person.ts';
 import { BaseRoster } from '../roster-base-class.ts';
 import { lastOf } from '../membership-state.ts';
@@ -16,7 +16,7 @@ import { keepsToForget } from './garbage-collection.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 import { droppedRemovals, evaluateFrom, recordedReign, stateBeforeOwnTakeover } from './owner-succession.ts';
-import { kindOf, QUOTAS } from './per-person-evaluation.ts';
+import { kindOf, QUOTAS } from './per-person-statement-validity.ts';
 
 /**
  * A node admits nobody once the group has this many grants that have not ended (our choice). Group protocol v2 has the

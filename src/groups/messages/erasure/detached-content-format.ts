@@ -29,8 +29,8 @@ import {
   hasValidSignature,
   MAX_BODY_BYTES,
 } from '../../keys/group-crypto.ts';
-import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire.ts';
-import type { MessageCodec } from '../wire.ts';
+import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire-format-codecs.ts';
+import type { MessageCodec } from '../wire-format-codecs.ts';
 import { isNamedBy } from './take-back-target-matcher.ts';
 
 /** The values of the byte after a header, which says whether the content or a take-back follows. */

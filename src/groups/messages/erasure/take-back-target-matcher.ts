@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { isOfApp } from '../app-entry-log.ts';
-import { appliesTo, partsOfOrigin } from '../duplicate-messages.ts';
+import { appliesTo, partsOfOrigin } from '../re-signed-copy-deduplication.ts';
 import { idOf, isTakeBack } from '../message-log.ts';
 import type { Entry } from '../message-log.ts';
 import type { Member } from '../../membership/membership-log.ts';

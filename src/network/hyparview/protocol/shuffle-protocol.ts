@@ -12,7 +12,7 @@ import type { OverlayContact, Shuffle, ShuffleReply } from '../messages.ts';
 import type { StepContext } from '../step-context.ts';
 import type { NeighborLink } from '../views/active-view.ts';
 import type { PartialViews } from '../views/partial-views.ts';
-import { ShuffleRoutes } from './shuffle-routes.ts';
+import { ShuffleRoutes } from './shuffle-reply-routing-table.ts';
 
 const MAX_NONCE = 2 ** 32 - 1;
 

@@ -14,7 +14,7 @@ import { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import { MAX_ADDRESS_LENGTH, parseAddress } from '../../../transport/address/address.ts';
 import { MAX_RECORD_LIFE_MS } from './address-record.ts';
 import type { AddressRecord, ReadRecord, RecordReason } from './address-record.ts';
-import { AddressRecordCache } from './record-cache.ts';
+import { AddressRecordCache } from './verified-record-cache.ts';
 
 /** The most addresses to remember for one peer at which a dial has succeeded (our choice). */
 export const MAX_WORKED = 8;

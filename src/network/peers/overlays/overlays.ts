@@ -17,7 +17,7 @@ import type { OverlayContact, OverlayMessage, OverlayRole } from '../../hyparvie
 import type { Random } from '../../../base/random.ts';
 import { FIRST_VERSION } from '../../../transport/channel/version-negotiation.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
-import type { AddressManager } from '../addresses/address-manager.ts';
+import type { AddressManager } from '../addresses/record-signing-and-persistence.ts';
 import type { NodeEvents } from '../node-events.ts';
 import { connectPeer } from '../links/connect-peer.ts';
 import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';

@@ -16,8 +16,8 @@ import { FactWriter } from './fact-writer.ts';
 import type { LinkSender } from './fact-writer.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE } from './messages.ts';
 import type { NodeMessage } from './messages.ts';
-import { PeerOpenRequests } from './per-peer-open-requests.ts';
-import type { OutgoingPoke, WatchMessage } from './per-peer-open-requests.ts';
+import { PeerOpenRequests } from './per-peer-request-state.ts';
+import type { OutgoingPoke, WatchMessage } from './per-peer-request-state.ts';
 import type { TopicNames } from './blinded-topic-names.ts';
 
 export interface MessageRouterPort {

@@ -27,7 +27,7 @@ import { agentFailed, notRunning, overloaded, tooSlow } from './errors.ts';
 import { handlerOf, callHandler, subscriberOf } from './event.ts';
 import type { AgentInput, EventCallback, EndedEvent } from './event.ts';
 import { EventQueue } from './event-queue.ts';
-import { EventQueuePause } from './event-queue-pause.ts';
+import { EventQueuePause } from './event-queue-suspension.ts';
 import { HandlerObservables } from './handler-observables.ts';
 
 /** The runner's callbacks into the host. All are synchronous, and only `publish` may throw. */

@@ -6,7 +6,7 @@
  * them to the agent. I/O adapter.
  */
 import type { Effect, PublishEffect, ReadRumor, Report, Seen } from '../../../base/agent.ts';
-import { Alarm } from '../../../base/util/alarm.ts';
+import { Alarm } from '../../../base/util/earliest-deadline-timer.ts';
 import { Exchange } from '../../exchange/exchange.ts';
 import type { Peer } from '../../exchange/peer-cursor-and-windows.ts';
 import { metricsOf, waitingFor } from '../../exchange/delivery-diagnostics.ts';

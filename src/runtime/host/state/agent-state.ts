@@ -7,7 +7,7 @@ import { isReserved } from '../../../marks/reserved-paths.ts';
 import type { CommitCallback, SavedAgent, Store } from '../../../store/store.ts';
 import { overloaded } from '../agent/errors.ts';
 import type { EndedEvent } from '../agent/event.ts';
-import { effectList } from './check-effects.ts';
+import { effectList } from './effect-validation.ts';
 import { TurnCommitBatcher } from './turn-commit-batcher.ts';
 import { SavedValuesView } from '../../broadcast/saved-values-view.ts';
 import { Timers } from './timers.ts';

@@ -22,7 +22,7 @@ import { line, note, print, printable } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { startTemporaryNode } from '../temporary-node.ts';
 import { textStream } from '../input-text-decoding.ts';
-import { idOf } from './id-status-peers.ts';
+import { idOf } from './node-status-queries.ts';
 
 /** The number of words in a backup's passphrase. */
 const WORDS = 6;

@@ -9,7 +9,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { GOSSIP_CONFIG_MARK } from '../../../marks/reserved-paths.ts';
 import { MAX_MEMBERS } from '../../../network/peers/network-layer.ts';
-import { CONFIG_PATH } from '../../../node/topics/serve-config-to-admins.ts';
+import { CONFIG_PATH } from '../../../node/topics/legacy-config-endpoint.ts';
 
 export interface UpSettings {
   /** Seconds between the random test messages that `hearsay up` publishes; 0 for none. */

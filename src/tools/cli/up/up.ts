@@ -27,7 +27,7 @@ import { openInBrowser } from './open-browser.ts';
 import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
 import type { UpOptions } from './options.ts';
-import { randomMessage } from './test-message-generator.ts';
+import { randomMessage } from './random-message-generator.ts';
 import { ConsoleOutput } from './console-output.ts';
 import { settingsAgent } from './settings-agent.ts';
 import type { PeerLists, UpSettings } from './settings-agent.ts';

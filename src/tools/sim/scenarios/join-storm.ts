@@ -1,6 +1,6 @@
 /** `join-storm`: all nodes join the overlay through one contact within a millisecond. Sans-I/O. */
 import { asymmetricArcs, componentSizes } from '../graph-stats.ts';
-import { addHonest } from '../honest-node.ts';
+import { addHonest } from '../honest-hyparview-node.ts';
 import { joinThrough, newNetwork } from './scenario-setup.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 

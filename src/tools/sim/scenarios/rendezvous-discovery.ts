@@ -14,7 +14,7 @@ import type { OverlayInput } from '../../../network/hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
 import type { Actor, NodeIndex, SimulatedNode } from '../overlay-node-types.ts';
 import { componentSizes } from '../graph-stats.ts';
-import { HonestNode } from '../honest-node.ts';
+import { HonestNode } from '../honest-hyparview-node.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { newNetwork } from './scenario-setup.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { Newcomer } from './panels/devices.tsx';
 import { Details } from './panels/selection-details-panel.tsx';
-import { Invite, inviting } from './panels/invite.tsx';
+import { Invite, inviting } from './panels/invite-dialog.tsx';
 import { Heading } from './graph/message-recipients-heading.tsx';
 import { PeopleGraph } from './graph/people-graph.tsx';
 import { StatsTable } from './graph/stats-table.tsx';
@@ -10,8 +10,8 @@ import { show, shown } from './graph/propagation-playback.ts';
 import { Composer } from './chat/composer.tsx';
 import { all, attempt, demoGraph, isUp, selectPerson, me, people, person, announcement, status } from './state.ts';
 import { Timeline } from './chat/timeline.tsx';
-import { Undo } from './chat/undo-unfriend.tsx';
-import { times } from './format.ts';
+import { Undo } from './chat/undoable-friend-removal.tsx';
+import { times } from './text-formatting.ts';
 import { isProfileOpen, Profile } from './panels/profile.tsx';
 
 export function App(): VNode {

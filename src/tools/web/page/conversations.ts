@@ -5,7 +5,7 @@ import type { GroupView, MessageView } from '../page-protocol.ts';
 import { autoGroupCreatedMs } from '../default-gossip-app.ts';
 import { show } from './graph/propagation-playback.ts';
 import { all, demoGraph, drafts, groups, messages, myId, nameOf, person, conversation, announcement } from './state.ts';
-import { list } from './format.ts';
+import { list } from './text-formatting.ts';
 
 const SEEN = 'seen';
 /** The most characters of a message in the browser tab's title. */

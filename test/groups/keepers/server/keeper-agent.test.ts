@@ -7,7 +7,7 @@ import type { Agent, Effect, FactEffect } from '../../../../src/base/agent.ts';
 import { listOf } from '../../../../src/base/agent-effects-type-guards.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { keeperAgent } from '../../../../src/groups/keepers/server/keeper-agent.ts';
-import { keeperDisk, keeperForMembers } from '../../../../src/groups/keepers/server/keeper-disk.ts';
+import { keeperDisk, keeperForMembers } from '../../../../src/groups/keepers/server/keeper-database-adapter.ts';
 import type { KeeperStoreLimits } from '../../../../src/groups/keepers/server/keeper-stores.ts';
 import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
 import { nonceOf } from '../../../../src/groups/keepers/server/proof-of-right-to-redact.ts';

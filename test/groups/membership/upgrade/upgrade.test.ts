@@ -8,7 +8,7 @@ import { implementationOf } from '../../../../src/base/util/public-api-facade.ts
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import { GroupShell } from '../../../../src/groups/core/group-shell.ts';
 import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/protocol-upgrade-chat-message.ts';
-import { RunningGroups } from '../../../../src/groups/lifecycle/running-groups.ts';
+import { RunningGroups } from '../../../../src/groups/lifecycle/group-startup-and-upgrade.ts';
 import { createNode, withGossip } from '../../../../src/index.ts';
 import type { Attachment } from '../../../../src/index.ts';
 import { MemoryNetwork } from '../../../../src/transport/memory-transport.ts';

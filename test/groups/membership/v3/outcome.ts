@@ -2,7 +2,7 @@
 import { CREATION } from '../../../../src/groups/membership/statement-types.ts';
 import { V3State } from '../../../../src/groups/membership/v3/members-from-statements.ts';
 import { GrantTree } from '../../../../src/groups/membership/v3/grant-tree.ts';
-import { decodeV3Statement } from '../../../../src/groups/membership/v3/statement-wire.ts';
+import { decodeV3Statement } from '../../../../src/groups/membership/v3/statement-codec.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 /** Creation and the creator's reign are `''`. All lists are sorted. */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { CREATION } from '../../../../src/groups/membership/statement-types.ts';
 import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../../src/groups/membership/v3/garbage-collection.ts';
-import { bodyFor } from '../../../../src/groups/membership/v3/statement-wire.ts';
-import { QUOTAS } from '../../../../src/groups/membership/v3/per-person-evaluation.ts';
+import { bodyFor } from '../../../../src/groups/membership/v3/statement-codec.ts';
+import { QUOTAS } from '../../../../src/groups/membership/v3/per-person-statement-validity.ts';
 import { Device, settle } from './device.ts';
 
 /** Ann owns the group, and has invited the others. */

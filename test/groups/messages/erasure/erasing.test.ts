@@ -1,7 +1,7 @@
 /** Erasure in the cores of a v3 group: saved values, anti-entropy, and entries that a changed client gives. */
 import { expect, jest, test } from '@jest/globals';
 import { concat } from '../../../../src/base/util/concat.ts';
-import { BLOCK } from '../../../../src/groups/messages/storage-blocks.ts';
+import { BLOCK } from '../../../../src/groups/messages/on-disk-layout.ts';
 import { contextOf } from '../../../../src/groups/keys/group-credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-content-format.ts';
 import { changeOutsideHistory } from '../../../../src/groups/history/edit-old-or-pending-messages.ts';

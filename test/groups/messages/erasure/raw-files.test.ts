@@ -8,7 +8,7 @@ import { CallsAwaitingAdmission } from '../../../../src/groups/api/calls-awaitin
 import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import { createNode, MemoryNetwork } from '../../../../src/index.ts';
 import type { Group, HearsayNode, NodeOptions } from '../../../../src/index.ts';
-import { keeperDisk } from '../../../../src/groups/keepers/server/keeper-disk.ts';
+import { keeperDisk } from '../../../../src/groups/keepers/server/keeper-database-adapter.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';

@@ -45,7 +45,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'key-before-removal': {
     fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
     changes: [
-      change('groups/keys/mailbox-key-distribution.ts', '...newestOf(members.removalProofs), '),
+      change('groups/keys/distribution-through-mailboxes.ts', '...newestOf(members.removalProofs), '),
       change(
         'groups/membership/membership-log-base-class.ts',
         'this.isIn(device) && this.roster.access.mayRead(device)',
@@ -116,8 +116,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '...this.#stores.tidy(now)]',
         '...this.#stores.tidy(now), ...this.#mailboxes.tidy(now)]',
       ),
-      change('groups/keys/mailbox-key-distribution.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
-      change('groups/keys/mailbox-key-distribution.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
+      change(
+        'groups/keys/distribution-through-mailboxes.ts',
+        'if (given.length > 0) {',
+        'if (given.length > 0) { return;',
+      ),
+      change('groups/keys/distribution-through-mailboxes.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
     seed: 15,

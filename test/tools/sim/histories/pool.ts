@@ -26,7 +26,7 @@ const MACHINE: Readonly<Record<string, string>> = {
 };
 const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datachannel/*', '@multiformats/multiaddr'];
 /** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos. */
-const KEEPER_LIMITS = ['src/groups/keepers/server/keeper-agent.ts', 'src/groups/attachments/keeper-files.ts'];
+const KEEPER_LIMITS = ['src/groups/keepers/server/keeper-agent.ts', 'src/groups/attachments/keeper-file-transfer.ts'];
 
 /** A history takes a second, and a shrink a minute. */
 const PATIENCE_MS = 15 * 60_000;

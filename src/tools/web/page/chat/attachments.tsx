@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import type { Attachment } from '../../../../groups/files/attachment.ts';
 import type { MessageView } from '../../page-protocol.ts';
 import { addressOf, problem, progress } from '../state.ts';
-import { bytes } from '../format.ts';
+import { bytes } from '../text-formatting.ts';
 
 /** The largest image that loads without a click, the same as a group's limit for automatic downloads. */
 const MAX_PICTURE_BYTES: number = 16 * 2 ** 20;

@@ -8,7 +8,7 @@ import { messagesIn, titleOf } from '../conversations.ts';
 import { myRole } from '../panels/roles.tsx';
 import { attach, attempt, demoGraph, config, drafts, conversation, problem } from '../state.ts';
 import type { MessageDraft } from '../state.ts';
-import { bytes, times } from '../format.ts';
+import { bytes, times } from '../text-formatting.ts';
 
 const MAX_TEXT = 2_000;
 const MAX_FILES = 20;

@@ -7,7 +7,7 @@ import { messagesIn, unreadIn, open, othersIn, conversations, titleOf } from '..
 import { show, shown, authorOf } from '../graph/propagation-playback.ts';
 import { Proposals } from '../panels/roles.tsx';
 import { attempt, demoGraph, groups, hostName, nameOf, person, conversation } from '../state.ts';
-import { day, list, time } from '../format.ts';
+import { day, list, time } from '../text-formatting.ts';
 
 /** The author's name is hidden on a message that follows their previous one within this time. */
 const RUN_MS: number = 5 * 60 * 1_000;

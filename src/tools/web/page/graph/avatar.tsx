@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import type { GraphLayout, Spot } from './layout.ts';
 import { othersIn } from '../conversations.ts';
 import { demoGraph, friendOf, groups, isUp, selectPerson, myId, nameOf, person, conversation } from '../state.ts';
-import { heat, times } from '../format.ts';
+import { heat, times } from '../text-formatting.ts';
 
 /** An avatar's radius in px, by distance from the user: the user, friends, friends of friends, and so on. */
 const RADII = [34, 21, 15, 11, 9];

@@ -4,7 +4,7 @@
  */
 import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
-import { inviting } from '../panels/invite.tsx';
+import { inviting } from '../panels/invite-dialog.tsx';
 import { authorOf, pathTo } from './propagation-playback.ts';
 import { savePicture } from './export-propagation-png.ts';
 import { demoGraph, messages, nameOf, problem } from '../state.ts';

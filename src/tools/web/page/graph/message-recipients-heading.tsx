@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { othersIn, titleOf } from '../conversations.ts';
 import { GossipSettings } from '../panels/gossip-settings.tsx';
 import { groups, conversation } from '../state.ts';
-import { list } from '../format.ts';
+import { list } from '../text-formatting.ts';
 
 export function Heading(): VNode {
   const others = othersIn(conversation.value);

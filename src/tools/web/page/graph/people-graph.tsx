@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import type { PersonView } from '../../page-protocol.ts';
 import { Bubble } from './speech-bubble.tsx';
 import { Avatar, radiusOf } from './avatar.tsx';
-import { inviting } from '../panels/invite.tsx';
+import { inviting } from '../panels/invite-dialog.tsx';
 import { NARROW, layOut } from './layout.ts';
 import type { GraphLayout, Spot } from './layout.ts';
 import { drawn, shown } from './propagation-playback.ts';
@@ -22,7 +22,7 @@ import {
   conversation,
   status,
 } from '../state.ts';
-import { heat } from '../format.ts';
+import { heat } from '../text-formatting.ts';
 
 /** Placeholder people, drawn while the user has no friends. */
 const GHOSTS = {

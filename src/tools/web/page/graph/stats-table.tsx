@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import type { ActivityEntry, PersonView } from '../../page-protocol.ts';
 import { all, activity, selectPerson, nameOf, people, person, roundTrips } from '../state.ts';
-import { bytes, count, time } from '../format.ts';
+import { bytes, count, time } from '../text-formatting.ts';
 
 export function StatsTable(): VNode | null {
   if (people.value.length === 0) return null;

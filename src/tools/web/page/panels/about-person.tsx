@@ -23,9 +23,9 @@ import {
   conversation,
   problem,
 } from '../state.ts';
-import { remove } from '../chat/undo-unfriend.tsx';
+import { remove } from '../chat/undoable-friend-removal.tsx';
 import { UndeliveredRow } from './undelivered-row.tsx';
-import { heat, times } from '../format.ts';
+import { heat, times } from '../text-formatting.ts';
 
 const STANDING = {
   friend: 'Your friend',

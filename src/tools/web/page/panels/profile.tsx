@@ -11,7 +11,7 @@ import { Dialog } from './dialog.tsx';
 import { othersIn, titleOf } from '../conversations.ts';
 import { myRole, Roles } from './roles.tsx';
 import { ask, me, nameOf, conversation } from '../state.ts';
-import { day, time } from '../format.ts';
+import { day, time } from '../text-formatting.ts';
 
 export const isProfileOpen: Signal<boolean> = signal(false);
 const problem = signal('');

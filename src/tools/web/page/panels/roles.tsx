@@ -4,7 +4,7 @@ import type { ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Role } from '../../../../groups/group-types.ts';
-import type { RoleChange } from '../../../../node/control/role-changes.ts';
+import type { RoleChange } from '../../../../node/control/role-change-requests.ts';
 import type { GroupView } from '../../page-protocol.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-wording.ts';
 import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE } from '../../role-wording.ts';

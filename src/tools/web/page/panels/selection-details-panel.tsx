@@ -16,7 +16,7 @@ import type { DeliveryReason } from './undelivered-message-explanations.ts';
 import { attempt, demoGraph, config, friendOf, message, nameOf, people, person, conversation } from '../state.ts';
 import { DemoGossipExplanation } from '../graph/demo-gossip-explanation.tsx';
 import { UndeliveredRow } from './undelivered-row.tsx';
-import { heat, list, time } from '../format.ts';
+import { heat, list, time } from '../text-formatting.ts';
 
 export function Details(): VNode {
   const chosen = friendOf(person.value);

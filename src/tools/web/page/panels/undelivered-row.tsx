@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import type { DeliveryReason } from './undelivered-message-explanations.ts';
 import { attempt, nameOf } from '../state.ts';
-import { list } from '../format.ts';
+import { list } from '../text-formatting.ts';
 
 export function UndeliveredRow({
   reason,

@@ -1,5 +1,5 @@
 /** Takes the place of `#database` and `#control`: the part of `abstract-level` that the store uses, on a `Disk`. */
-import type { Database, Operation } from '../../../../../src/store/database/level-helpers.ts';
+import type { Database, Operation } from '../../../../../src/store/database/abstract-level-operations.ts';
 import type { DatabaseHandle } from '../../../../../src/store/database/database-handle.ts';
 import { JournalInDatabase } from '../../../../../src/store/journal/journal-in-database.ts';
 import type { Disk } from './disk.ts';

@@ -6,14 +6,14 @@
 import { firstValueFrom } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
-import { PeopleList } from './people-list.ts';
-import type { PresenceSnapshot } from './people-list.ts';
+import { PeopleList } from './people-and-online-devices.ts';
+import type { PresenceSnapshot } from './people-and-online-devices.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { HandlePort } from '../api/group-handle-ports.ts';
 import { OwnStatus } from './own-presence-state.ts';
 import { ANSWER_MS, isArrival, FailureDetector } from './failure-detector.ts';
 import type { MemberAndSyncState } from '../api/member-and-sync-state.ts';
-import type { EphemeralMessage } from '../messages/wire.ts';
+import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /**
  * The kinds of ephemeral messages that affect which devices are shown as online. A device broadcasts `here` as its

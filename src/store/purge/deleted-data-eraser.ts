@@ -7,8 +7,8 @@ import { unref } from '#platform';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 import { compactAgents } from './force-leveldb-compaction.ts';
 import type { AgentCompactionPort } from './force-leveldb-compaction.ts';
-import { scrubJournal } from './scrub-journal.ts';
-import type { ScrubPort } from './scrub-journal.ts';
+import { scrubJournal } from './journal-value-eraser.ts';
+import type { ScrubPort } from './journal-value-eraser.ts';
 
 /**
  * The delay from a request to physically erase deleted values until they are purged from the files of the journal and

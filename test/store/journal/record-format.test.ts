@@ -1,7 +1,7 @@
 /** The bytes of a journal record, which every version has to read. */
 import { crc32 } from 'node:zlib';
 import { expect, test } from '@jest/globals';
-import { encodeRecord } from '../../../src/store/journal/record.ts';
+import { encodeRecord } from '../../../src/store/journal/record-format.ts';
 
 const SECRET = 0xfedc_ba98;
 

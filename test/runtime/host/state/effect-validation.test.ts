@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../../../src/base/agent.ts';
 import type { Effect } from '../../../../src/base/agent.ts';
-import { effectList } from '../../../../src/runtime/host/state/check-effects.ts';
+import { effectList } from '../../../../src/runtime/host/state/effect-validation.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 const PEER = 'a'.repeat(64) as PeerId;

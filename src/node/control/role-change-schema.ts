@@ -1,6 +1,6 @@
 /** Checks a change of roles that comes from a page, or through the control socket. */
 import * as z from 'zod';
-import type { RoleChange } from './role-changes.ts';
+import type { RoleChange } from './role-change-requests.ts';
 
 const person = z.string().regex(/^[0-9a-f]{64}$/);
 

@@ -15,14 +15,14 @@ import { isBelow, NEWEST_PROTOCOL, successorOf, topicOf } from '../keys/group-cr
 import { withPreviousVersions } from '../invites/group-registry-agent.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
-import type { PendingLeaves } from './pending-leaves.ts';
+import type { PendingLeaves } from './unconfirmed-group-departures.ts';
 import type { Person } from '../group-types.ts';
 import type { RunningAgent } from '../invites/running-agent-interface.ts';
 import type { LinkOptions } from '../api/group-handle-ports.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
-import { OpenGroupRegistry } from './open-group-registry.ts';
-import type { AnyHandle } from './open-group-registry.ts';
+import { OpenGroupRegistry } from './group-handle-registry.ts';
+import type { AnyHandle } from './group-handle-registry.ts';
 import { noGroupError } from '../api/refusal-errors.ts';
 
 /** Loads the code of groups. Call it before changing anything, since in a browser the download can fail. */

@@ -14,8 +14,8 @@ import { dataIn } from '../../marks/payload-cbor-codec.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
 import type { GroupCredentials } from '../keys/group-credentials.ts';
-import { LINK_MS, linkPath } from './me-agent.ts';
-import type { DeviceLinkAnswer } from './me-agent.ts';
+import { LINK_MS, linkPath } from './device-linking-agent.ts';
+import type { DeviceLinkAnswer } from './device-linking-agent.ts';
 
 export interface DeviceLinkClientPort {
   readonly our: PeerId;

@@ -12,7 +12,7 @@
 import { Buffer, crc32 } from '#platform';
 import { Slab } from '../../base/util/slab.ts';
 import { writeUint32 } from '../database/key-layout.ts';
-import type { Operation } from '../database/level-helpers.ts';
+import type { Operation } from '../database/abstract-level-operations.ts';
 
 // The kinds of entries in a journal record. Readers skip unknown kinds, such as kind 0, which marks an entry that
 // purge/scrub-journal.ts has erased.

@@ -7,8 +7,8 @@
  * where a truncation would delete it too soon.
  */
 import { ID_BYTES } from '../../base/ids.ts';
-import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/level-helpers.ts';
-import type { Database, Operation } from '../database/level-helpers.ts';
+import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/abstract-level-operations.ts';
+import type { Database, Operation } from '../database/abstract-level-operations.ts';
 import { logKey, logPosition } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 import { randomHashKey } from '../seen/random-hash-key.ts';

@@ -9,7 +9,7 @@ import { isPersonName } from '../../../marks/name-validation.ts';
 import { orElse } from '../../../base/util/zod-default-on-error.ts';
 import type { SignedV1Statement, V1Statement } from './v1-roster.ts';
 import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
-import { hash, natural } from '../../messages/wire.ts';
+import { hash, natural } from '../../messages/wire-format-codecs.ts';
 
 const peer = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));

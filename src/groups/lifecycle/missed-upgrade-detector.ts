@@ -6,7 +6,7 @@ import { merge, takeWhile } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { AnyHandle } from './open-group-registry.ts';
+import type { AnyHandle } from './group-handle-registry.ts';
 
 /**
  * After a group's upgrade, a neighbour in the previous topic has this long to move to the new topic, in ms

@@ -3,7 +3,7 @@ import { refuse } from '../../../src/base/agent.ts';
 import type { Bowl } from '../../../src/base/agent.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { DEVICES, meAgent } from '../../../src/groups/devices/me-agent.ts';
+import { DEVICES, meAgent } from '../../../src/groups/devices/device-linking-agent.ts';
 
 test('a friend hears that there is no room for a new device, and the agent does not fail', async () => {
   const shown = (): Promise<never> =>

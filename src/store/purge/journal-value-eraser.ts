@@ -4,10 +4,10 @@
  * kept, so replaying the journal after a repair gives the same state.
  */
 import { crc32 } from '#platform';
-import type { Operation } from '../database/level-helpers.ts';
+import type { Operation } from '../database/abstract-level-operations.ts';
 import { isKeyOf, writeUint32 } from '../database/key-layout.ts';
 import type { Journal, Rewritten } from '../journal/journal-interface.ts';
-import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record.ts';
+import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record-format.ts';
 import { nameOf } from '../journal/write-behind.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 

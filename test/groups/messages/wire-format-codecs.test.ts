@@ -1,7 +1,7 @@
 /** Tests that an author and its receivers give a message the same Lamport timestamp. */
 import { expect, test } from '@jest/globals';
 import { DETACHED_MESSAGES } from '../../../src/groups/messages/erasure/detached-content-format.ts';
-import { COUNTED_MESSAGES, TIMED_MESSAGES } from '../../../src/groups/messages/wire.ts';
+import { COUNTED_MESSAGES, TIMED_MESSAGES } from '../../../src/groups/messages/wire-format-codecs.ts';
 import { LaterCircle, NOW } from '../support/circle.ts';
 
 const CAP = 2 ** 42;

@@ -5,10 +5,10 @@ import type { PeerId } from '../base/ids.ts';
 import { Slab } from '../base/util/slab.ts';
 import { agentOperations } from './agent-state-persistence.ts';
 import type { AgentChanges, AgentNumbers } from './agent-state-persistence.ts';
-import { put } from './database/level-helpers.ts';
-import type { Operation } from './database/level-helpers.ts';
+import { put } from './database/abstract-level-operations.ts';
+import type { Operation } from './database/abstract-level-operations.ts';
 import { valueKey } from './database/key-layout.ts';
-import type { JournalRecord } from './journal/record.ts';
+import type { JournalRecord } from './journal/record-format.ts';
 import { eraseTag, ID_RECORD_BYTES, packSeen, writeIdRecord } from './seen/id-record.ts';
 import type { EventChanges, CommitCallback, Remembered } from './store.ts';
 

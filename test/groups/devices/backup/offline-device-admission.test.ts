@@ -1,6 +1,6 @@
 /** What a spare key can do, and what ends it. */
 import { expect, test } from '@jest/globals';
-import { admitOffline, membersOf } from '../../../../src/groups/devices/backup/admit-device-to-stopped-group.ts';
+import { admitOffline, membersOf } from '../../../../src/groups/devices/backup/offline-device-admission.ts';
 import { contextOf } from '../../../../src/groups/keys/group-credentials.ts';
 import { shortHash, signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { protocolOf } from '../../../../src/groups/protocol-versions.ts';
