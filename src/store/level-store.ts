@@ -65,7 +65,7 @@ const PRELOAD_LIFETIME_MS = 30_000;
 const NO_IDS = new Uint8Array(0);
 /**
  * The key of a JSON list of the agents whose deleted values may still be in the files of the journal or the database,
- * and await physical erasure (purge/purger.ts).
+ * and await physical erasure (purge/deleted-data-eraser.ts).
  */
 const UNPURGED = '~unpurged';
 

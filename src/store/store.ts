@@ -12,7 +12,7 @@ export interface EventChanges {
   readonly saves?: readonly ValueChange[];
   /**
    * Requests physical erasure of all values that the agent has overwritten or deleted, now or earlier. The values are
-   * removed from the files of the journal and the database a little later: see purge/purger.ts.
+   * removed from the files of the journal and the database a little later: see purge/deleted-data-eraser.ts.
    */
   readonly isErasure?: boolean | undefined;
   readonly timers?: readonly TimerChange[];

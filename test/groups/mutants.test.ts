@@ -48,7 +48,7 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that messages are saved',
-    file: 'messages/storage-blocks.ts',
+    file: 'messages/on-disk-layout.ts',
     code: 'save(messageKey(author, number)',
     changed: "save('nothing'",
   },

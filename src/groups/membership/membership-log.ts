@@ -136,8 +136,9 @@ export interface MembershipLog {
   /** True if a former member may have the current group key, so that nothing new may be encrypted with it. */
   readonly isKeyStale: boolean;
   /**
-   * Devices whose removal has lost its effect, as when the remover was removed concurrently (`key-access.ts`). They
-   * count as members, but get no keys or messages while they wait for another member to sign the removal again.
+   * Devices whose removal has lost its effect, as when the remover was removed concurrently
+   * (`access-and-rotation-policy.ts`). They count as members, but get no keys or messages while they wait for another
+   * member to sign the removal again.
    */
   readonly suspended: readonly PeerId[];
   /**

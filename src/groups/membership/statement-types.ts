@@ -107,7 +107,8 @@ export interface NewSecret extends Origin {
   readonly replaces: readonly string[];
   /**
    * The first 8 bytes of the id of each grant that the author knew to have ended. A new secret can arrive ahead of
-   * those removals, and the list tells its receiver to withhold the secret from the removed devices (`key-access.ts`).
+   * those removals, and the list tells its receiver to withhold the secret from the removed devices
+   * (`access-and-rotation-policy.ts`).
    */
   readonly out?: Uint8Array | undefined;
   /**

@@ -3,7 +3,7 @@
  * unknowingly runs on an outdated copy of its data reuses sequence numbers, which version vectors do not reveal. So a
  * member's anti-entropy `hello` to a device includes the hash of that device's last message. On a mismatch the device
  * fetches the messages that the members hold under the reused numbers. It signs those and its own conflicting messages
- * again under new numbers, and the new messages replace the originals (`duplicate-messages.ts`).
+ * again under new numbers, and the new messages replace the originals (`re-signed-copy-deduplication.ts`).
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';

@@ -1,6 +1,6 @@
 /**
- * The agent `nearby`, whose pokes carry the protocol of pairing.ts, by which two people authenticate each other with a
- * six-digit code. It runs only while the user searches the LAN for new people.
+ * The agent `nearby`, whose pokes carry the protocol of numeric-comparison-pairing.ts, by which two people authenticate
+ * each other with a six-digit code. It runs only while the user searches the LAN for new people.
  */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';

@@ -15,7 +15,7 @@ import { writeUint32 } from '../database/key-layout.ts';
 import type { Operation } from '../database/abstract-level-operations.ts';
 
 // The kinds of entries in a journal record. Readers skip unknown kinds, such as kind 0, which marks an entry that
-// purge/scrub-journal.ts has erased.
+// purge/journal-value-eraser.ts has erased.
 
 /** Sets a key of the database. */
 const PUT = 1;

@@ -8,7 +8,7 @@ const dir = mkdtempSync(join(tmpdir(), 'hearsay-load-level-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 test('where LevelDB does not load, as in a bundle, the error says what to do', async () => {
-  const file = builtFile('src/store/database/load-level.js');
+  const file = builtFile('src/store/database/leveldb-module-loader.js');
   writeFileSync(file, readFileSync(file, 'utf8').replace('"level"', '"not-installed"'));
   expect(await spawnFixture('transport/rtc/fixtures/listen', [dir, 'ws://127.0.0.1:0']).next()).toEqual([
     'HEARSAY_STORE_FAILED',

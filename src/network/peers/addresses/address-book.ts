@@ -1,6 +1,6 @@
 /**
  * The address book: for each peer its newest signed record and the addresses that worked, and for each topic its known
- * members. It lives in memory; address-manager.ts persists it.
+ * members. It lives in memory; record-signing-and-persistence.ts persists it.
  */
 import * as z from 'zod/mini';
 import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';
