@@ -19,7 +19,7 @@ import { createNode } from '../dist/index.js';
 // The package exports none of these, and `dist` has no types for them.
 const built = (/** @type {string} */ path) => import(new URL(`../dist/${path}.js`, import.meta.url).href);
 /** @type {typeof import('../src/groups/keepers/server/keeper-database-adapter.ts')} */
-const { keeperDisk } = await built('groups/keepers/server/keeper-disk');
+const { keeperDisk } = await built('groups/keepers/server/keeper-database-adapter');
 /** @type {typeof import('../src/groups/keepers/server/keeper-agent.ts')} */
 const { KEEPER_STORE_LIMITS } = await built('groups/keepers/server/keeper-agent');
 /** @type {typeof import('../src/groups/keepers/server/keeper-stores.ts')} */
