@@ -137,26 +137,28 @@ export interface GroupEvent {
    * The kind of problem:
    * - `invalid`: a message does not fit the schema, so it is not shown. Or your presence state in a shared document,
    *   such as your cursor, is not JSON.
-   * - `two-faced`: a person signed two different messages with the same sequence number, or two conflicting handovers
-   *   of the ownership. Members may disagree on which one they have.
+   * - `two-faced`: a person signed two different messages with the same sequence number, or handed the ownership of the
+   *   group to two different people. Some members may have received one version, and some the other.
    * - `proposal`: a `person` is proposed as the owner. See {@link Group.proposals}.
    * - `removed`: somebody removed this device.
-   * - `unheard`: this device is removing a `person`, or making one a reader, while some members are offline. Messages
-   *   and invites of that person that only those members have seen stop counting. Without a `person`, this device has
-   *   changed the owner while some members are offline, which undoes changes of roles that only they have seen.
-   * - `revoked`: messages or the admission of a `person` stopped counting because of a removal, whose author had not
-   *   seen them. Making the person a reader has the same effect. A device that is removed gets it just before
-   *   `removed` if the remover had not seen one of its take-backs, so that members may still show that message.
-   * - `removal-undone`: the removal of a `person` stopped counting because of a concurrent change, such as a takeover
-   *   or the removal of the member who made it. The removed devices get no new messages or keys, and the node of a
-   *   member who may remove them does so again. But if the member who made the removal had been demoted, the person is
-   *   back until somebody removes them again.
+   * - `unheard`: this device is removing a `person`, or making one a reader, while some members are offline. If only
+   *   the offline members have seen a message or an invite of that person, it stops counting. Without a `person`, this
+   *   device has changed the owner while some members are offline, which undoes changes of roles that only they have
+   *   seen.
+   * - `revoked`: messages or the admission of a `person` stopped counting, because a member removed their author, or
+   *   made their author a reader, without having seen them. This device also reports `revoked` just before `removed` if
+   *   it had deleted one of your messages, and the member who removed it had not seen that deletion. Members may then
+   *   still show the message.
+   * - `removal-undone`: the removal of a `person` stopped counting because of a concurrent change, as when the member
+   *   who made it was removed too, or another member took over as the owner. The removed devices still get no new
+   *   messages or keys, and the node of a member with the right to remove them repeats the removal. But if the member
+   *   who made the removal had been demoted, the person is a member again until somebody removes them anew.
    * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
    * - `not-linked`: another device of yours could not be let into this group.
-   * - `not-upgraded`: a device of a `person` still uses the protocol version from before the group's upgrade. Either it
-   *   missed the upgrade, and your device, which joined afterwards, cannot reach it: a new invite link then makes it
-   *   upgrade. Or it is online and does not upgrade: it then needs an update of hearsay, and must remove nobody until
-   *   it has that update. See {@link Group.upgrade}.
+   * - `not-upgraded`: a device of a `person` still uses the protocol version from before the group's upgrade. There are
+   *   two cases. If that device missed the upgrade, and yours joined afterwards and so cannot reach it, a new invite
+   *   link makes it upgrade. If that device is online and does not upgrade, it needs an update of hearsay, and must
+   *   remove nobody until it has that update. See {@link Group.upgrade}.
    * - `keeper`: a friend who stores messages for the group has lost data, or returned data that members did not store
    *   there.
    * - `too-large`: shared data, or your presence state in a document, are too large to send to other members.
@@ -240,13 +242,15 @@ export interface Group<T = unknown> extends AsyncDisposable {
    */
   edit(id: string, data: T): Promise<void>;
   /**
-   * Takes back one of your own messages. It leaves everybody's {@link history} for good, whatever edit follows. Members
-   * and keepers erase its content and that of its edits, unless it was sent under group protocol v1 or v2: see
-   * docs/guides/invites-and-removal.md. Throws as {@link edit} does, but works for a reader, and for a message that
-   * this device has pruned. Resolves once the take-back is on disk and the message's files are deleted.
+   * Takes back (deletes) one of your own messages. The message disappears from every member's {@link history} for good,
+   * and no later edit restores it. Members and keepers erase its content and that of its edits, unless it was sent
+   * under group protocol v1 or v2: see docs/guides/invites-and-removal.md. Throws the same errors as {@link edit},
+   * except that it also works if you have the read-only role `reader`, or if this device has already pruned the
+   * message. Resolves once the take-back is on disk and the files attached to the message are deleted.
    *
-   * A take-back can be lost if this device is removed, or its backup revoked, by somebody who has not received it. This
-   * device then gets the event `revoked`.
+   * A take-back can be lost, so that members still show the message. That happens if a device that has not yet received
+   * the take-back removes this device from the group, or revokes the backup from which this device was restored. This
+   * device then emits the group event `revoked`.
    */
   takeBack(id: string): Promise<void>;
   /** Every message once, yours included: first the stored ones, oldest first, then each new one. */

@@ -11,8 +11,9 @@ export interface EventChanges {
   readonly agent: string;
   readonly saves?: readonly ValueChange[];
   /**
-   * Requests physical erasure of all values that the agent has overwritten or deleted, now or earlier. The values are
-   * removed from the files of the journal and the database a little later: see purge/deleted-data-eraser.ts.
+   * If true, all saved values that the agent has overwritten or deleted, in this event or an earlier one, must also be
+   * physically erased from disk. Their bytes are removed from the journal's and the database's files in the background,
+   * shortly afterwards: see purge/deleted-data-eraser.ts.
    */
   readonly isErasure?: boolean | undefined;
   readonly timers?: readonly TimerChange[];

@@ -69,7 +69,10 @@ export class GroupCore {
     this.roles = parts.protocol.roles && new parts.protocol.roles.RoleEnforcement(parts);
   }
 
-  /** Runs one event. Call every method that changes something from within `run`. */
+  /**
+   * Processes one event of the group's state machine: calls `run` with the time set to `nowMs`, and returns the
+   * resulting effects. Any method that changes the group's state must be called from within `run`.
+   */
   during(nowMs: number, run: () => void): EventOutcome {
     const { event, forks, neighbours, kept } = this.#parts;
     event.begin(nowMs);

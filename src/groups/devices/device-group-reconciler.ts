@@ -356,9 +356,10 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * Reconciles this device's name, the user's name, the friends and the groups with the device map, once. Also
-   * retries unfinished revocations of backups.
-   * @returns `false` if something has failed, or waits for another device
+   * Runs one pass that reconciles this device's name and the user's name, friends and groups with the device map. It
+   * also retries any unfinished revocation of a backup, which stops the backup's spare key from admitting new devices.
+   * @returns `false` if another pass is needed, because a step has failed, or because this device is waiting for
+   *   another of the user's devices to act first
    */
   async #reconcile(): Promise<boolean> {
     const { our, deviceName } = this.#port;

@@ -176,10 +176,13 @@ export class GroupListSync {
   }
 
   /**
-   * Applies the device map to this device's groups, and adds this device's new groups to the map.
-   * @param retries how many reconciliations in a row have been incomplete. It decides when this device stops waiting
-   *   for another device of the user to act, and acts itself
-   * @returns `false` if the work is incomplete: something has failed, or is left to another device for now
+   * Reconciles this device's groups with the list of the user's groups in the device map: joins or upgrades the groups
+   * that are listed there, and adds this device's new groups to the list. Also admits the user's other devices to those
+   * groups.
+   * @param retries how many calls in a row have left work unfinished. Some steps, such as merging two groups of the
+   *   same name, are first left to another of the user's devices. This count decides when this device stops waiting and
+   *   performs them itself
+   * @returns `false` if work is unfinished, because a step has failed or is still left to another device
    */
   async reconcile(retries: number): Promise<boolean> {
     const hasAll = await this.#reconcileList(retries);
@@ -298,9 +301,11 @@ export class GroupListSync {
   }
 
   /**
-   * After the user has accepted a new invite to a group, admits those of the user's other devices that went out of
-   * that group with the user. A device stays out if the user removed it, or a friend marked it as lost: this device's
-   * list may be from before the loss, as after a restore. The periodic reconciliation never readmits a removed device.
+   * After a user who was removed from a group has accepted a new invite to it, readmits the user's other devices that
+   * were removed at the same time. It skips a device that the user removed individually, or that a friend has marked as
+   * lost in the group's shared map. That check is needed because this device's list of the user's devices may be
+   * outdated and still include a lost one, as after a restore from a backup. The periodic reconciliation with the
+   * device map never readmits a removed device.
    */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);

@@ -36,8 +36,9 @@ export function groupTag(friend: PeerId, group: string): string {
 }
 
 /**
- * The key in a group's shared map that marks a friend's device as lost. In the membership log, its removal looks like
- * that of a whole person, whose devices return with the next invite.
+ * The key in a group's shared map that marks a friend's device as lost, so that it is not admitted again automatically.
+ * When a removed person is invited back, their node also readmits their other devices. The membership log cannot
+ * prevent that for a lost device that another person removed, because it does not record why a device was removed.
  */
 export function lostKey(device: PeerId): string {
   return `lost/${device}`;

@@ -14,7 +14,10 @@ export interface FileProgress {
 }
 
 export interface LoadOptions {
-  /** Rejects the call with the signal's reason. Loading stops, unless something else wants the file. */
+  /**
+   * Aborting this signal rejects the call with the signal's reason. The file's download stops too, unless another call,
+   * or an automatic download, has also requested that file.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 

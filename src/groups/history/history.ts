@@ -109,7 +109,10 @@ export class History<T> {
     this.#report = report;
   }
 
-  /** The visible messages in order. It is the same array until something changes. */
+  /**
+   * The messages that the app is shown, in order. The array is cached, so an app can compare it by identity to tell
+   * whether it must render again.
+   */
   get messages(): readonly Message<T>[] {
     if (this.#shown === undefined) {
       this.#tidy();

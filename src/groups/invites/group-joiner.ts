@@ -202,10 +202,10 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // The user already has a group with the requested local name, and no other person is in it. Return `written`, which
-    // means that the group may have content and must not be replaced without the user's consent, if it has an unexpired
-    // invite, if something was written in it, or if another of the user's devices is a member. That device may have
-    // written in the group while this one was offline.
+    // The user already has a group with the requested local name, and no other person is in it. The result `written`
+    // means that this group may have content, and must not be replaced without the user's consent. Return it in three
+    // cases: the group has an unexpired invite; the user has written in it; or another of the user's devices is a
+    // member, and so may have written in it while this device was offline.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 

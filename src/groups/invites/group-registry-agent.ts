@@ -140,8 +140,9 @@ export interface GroupWelcome extends GroupCredentials {
 
 /**
  * This device's latest attempt to join a group through each any-member invite link, keyed by the hash of the invite's
- * token. It records the link key and the fields of the `add` statement that the device signed, so that a retry after a
- * crash or a rename signs the same statements again.
+ * token. An attempt records which link key the device used, and the values that it put in the `add` statement for its
+ * own admission, such as the user's display name. A retry reuses them, so it signs identical statements even if the
+ * node has crashed or the user has changed their display name in between.
  */
 export type Attempts = Readonly<
   Record<string, { readonly key: PeerId; readonly name: string; readonly after?: number; readonly atMs: number }>

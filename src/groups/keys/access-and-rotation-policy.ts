@@ -31,12 +31,17 @@ export interface Secrets {
 /** The rules for access to the group key that differ between the versions of the group protocol. */
 export interface KeyRules {
   /**
-   * The removals of a grant in the membership log, whether they count or not, whose authors are entitled to remove it.
-   * In group protocol v2, those are the grant's holder, that person's inviter, and so on up to the group's creator. In
-   * v3, it depends on the author's role, now or before a takeover that has dropped the removal.
+   * The removals of a grant in the membership log, whether they count or not, that were signed by a person with the
+   * right to end that grant. In group protocol v2, the grant's holder has that right, as does that person's inviter,
+   * and so on up to the group's creator. In v3, the right depends on the signer's role. The result then also includes a
+   * removal that counted under a previous owner, and stopped counting because its signer lost the required role when a
+   * member who had not seen the removal proposed a new owner (a takeover).
    */
   removalsOf(grant: string): readonly SignedStatement<Removal>[];
-  /** The ids of grants whose removal a takeover has dropped, and whose remover is still a member. */
+  /**
+   * The ids of grants whose removal stopped counting when a member took over as the group's owner, because the new
+   * roles do not allow the removal's author to make it. A grant is listed only while that author is still a member.
+   */
   readonly dropped?: readonly string[];
   /**
    * Whether the membership log has a removal of this grant that does not count because its author lacks the required
@@ -66,9 +71,12 @@ export interface KeyRules {
 
 export class KeyAccess {
   /**
-   * Grants that are in force although a removal should have ended them, each with that removal. Either the removal
-   * stopped counting because its author was removed in turn or lost the role in a takeover, or a node that had not
-   * received the removal admitted the device again without asking its user, as it does for that user's other devices.
+   * Grants that are still valid although a removal should have ended them, each mapped to that removal. There are two
+   * causes:
+   * - The removal stopped counting, because its author was removed too, or lost the right to remove the device when
+   *   another member took over as the group's owner.
+   * - A node that had not received the removal admitted the removed device again automatically, as nodes do for the
+   *   other devices of their own user.
    */
   readonly undone: ReadonlyMap<EvaluatedGrant, SignedStatement<Removal>>;
   /**
@@ -117,10 +125,11 @@ export class KeyAccess {
       secrets.current.some((one) => one.statement.hash === statement.hash);
     const [named, namedNow] = [tagsIn(secrets.counted), tagsIn(secrets.counted.filter(isInUse))];
     // Find the grants that a removal once ended, but that are valid again, as when the remover turns out to have been
-    // removed concurrently. It is not enough that the membership log has a removal of the grant that does not count,
-    // because an ex-member can sign such removals against anybody. So one of two things is required: this device itself
-    // once computed the grant as ended, or a `secret` statement (a key rotation) lists it among the ended grants.
-    // A removal that a takeover has dropped needs neither while its author is a member.
+    // removed concurrently. A removal that is in the membership log but does not count is not enough evidence, because
+    // an ex-member can sign such removals against anybody. So one of these must hold: (1) this device itself once
+    // computed the grant as ended; (2) a key rotation (a `secret` statement) lists the grant as ended; (3) the removal
+    // counted under a previous owner of the group, and its author is still a member but lost the right to remove when
+    // another person took over as owner.
     const doubtful = open.filter(
       (grant) => named.has(tagOf(grant)) || witnessed.has(grant.add) || rules.dropped?.includes(grant.add) === true,
     );
@@ -145,8 +154,11 @@ export class KeyAccess {
     this.#readers = devicesOf(open.filter((grant) => !this.#isUndone(grant) && !isAnnounced(grant)));
     const undone = open.filter((grant) => !grant.isKey && this.#isUndone(grant));
     this.suspended = [...devicesOf(undone.filter(({ device }) => !this.#readers.has(device)))];
-    // The followers of another owner disregard the secrets of a member whom that owner has removed. So this device
-    // repeats their exclusions in a secret of its own, which tells those followers that the removals counted here.
+    // Members can disagree about who owns the group. A removal that is invalid here may be valid for those who
+    // recognise another owner, and they then ignore the removed device's key rotations (`secret` statements). So if one
+    // of those members contributed to the current group key, this device also ignores the removed device's rotations
+    // when it checks that the key excludes every ex-member. If only those rotations excluded an ex-member, this device
+    // rotates the key itself, so that the exclusion is valid under both owners.
     const isSplit = this.#overruled.length > 0 && rules.hasForeignSecret?.() === true;
     const authors = devicesOf(isSplit ? open.filter((grant) => !this.#overruled.includes(grant)) : open);
     const excluded = tagsIn(secrets.current.filter(({ by }) => authors.has(by)));

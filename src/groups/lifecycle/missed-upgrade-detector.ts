@@ -60,7 +60,8 @@ function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) =
   let sinceMs = new Map<PeerId, number>();
   const check = (): void => {
     const nowMs = clock.now();
-    // Members rightly ignore the upgrade of a device that they have removed.
+    // If this device is no longer a member of the group, report nobody as having missed the protocol upgrade. Members
+    // are right to ignore an upgrade by a device that they have removed.
     const neighbours = shell.members.isIn(shell.our) ? earlierNeighboursOf(shell) : [];
     const behind = neighbours.filter((device) => isBehind(shell, device));
     sinceMs = new Map(behind.map((device) => [device, sinceMs.get(device) ?? nowMs]));

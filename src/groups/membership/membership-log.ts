@@ -136,9 +136,9 @@ export interface MembershipLog {
   /** True if a former member may have the current group key, so that nothing new may be encrypted with it. */
   readonly isKeyStale: boolean;
   /**
-   * Devices whose removal has lost its effect, as when the remover was removed concurrently
-   * (`access-and-rotation-policy.ts`). They count as members, but get no keys or messages while they wait for another
-   * member to sign the removal again.
+   * Devices that were removed, but whose removal no longer counts, as when its signer was itself removed concurrently
+   * (see `access-and-rotation-policy.ts`). They are formally members again, but are sent no keys or messages. A member
+   * with the right to remove them is expected to sign a new removal.
    */
   readonly suspended: readonly PeerId[];
   /**
@@ -240,10 +240,11 @@ export interface MembershipLog {
   // The methods below yield statements for this device to sign. Sign and merge each before asking for the next.
 
   /**
-   * Yields the statement that admits a device.
+   * Yields the statement that admits a device, which gives that device a grant.
    * @param isAutomatic true if the node admits the device without asking its user. If it later turns out that the
    *   device had been removed without this node knowing, the removal prevails over this grant
-   * @param after under group protocol v3, the grant admits only messages with higher sequence numbers
+   * @param after a sequence number in the admitted device's message log. In group protocol v3, only the device's
+   *   messages with higher numbers count under the new grant
    */
   admit(
     device: PeerId,

@@ -119,8 +119,10 @@ export class MembershipWriter {
   }
 
   /**
-   * The sequence number up to which a new grant must exclude the device's messages, so that those which it wrote as a
-   * reader stay void. The others still count under its earlier grants. `undefined` if it has no void messages.
+   * For a device that is being admitted to the group again: the sequence number of its last message, if any of its
+   * messages are void because it wrote them in the read-only role `reader`. Otherwise `undefined`. The new grant must
+   * apply only to messages after that number, or it would make the void ones valid. The device's valid older messages
+   * still count under its earlier grants.
    */
   excludedUpTo(device: PeerId): number | undefined {
     const last = this.#port.lastMessageOf(device);
@@ -263,8 +265,11 @@ export class MembershipWriter {
   }
 
   /**
-   * Tells the app that this device is out, and whether that may have cost its user a take-back. Members accept none
-   * from a removed device, or a stolen one could still erase all messages of its person.
+   * Warns the app that this device is no longer in the group. If this device had taken back (deleted) a message, and
+   * its removal made that deletion stop counting, it first warns that members may still show the message. Members
+   * accept no deletions from a removed device, because a stolen device could otherwise still erase all of its user's
+   * messages.
+   * @param dropped the entries of the message log that have just stopped counting
    */
   #reportRemoval(person: PeerId, dropped: readonly Entry[]): void {
     if (dropped.some(({ author, changes }) => author === this.#port.our && changes?.isTakenBack === true))

@@ -72,11 +72,12 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Whether the neighbour's deltas of this replica are accepted. A non-member may give only the membership log, except
-   * in the grace period after it has left.
-   * @param inside the neighbours who were members before a change that {@link membersChanged} has yet to process.
-   *   Anti-entropy must ask for a leaver's last messages in the event that brings its goodbye, since the leaver
-   *   disconnects once the goodbye is confirmed.
+   * Whether this device accepts data for the replica `name` from the neighbour `peer`. From a non-member it accepts
+   * only the membership log. The exception is a neighbour that has just left the group by itself, which has a few
+   * seconds to deliver its last messages.
+   * @param inside the neighbours who were members before the latest change of membership, if {@link membersChanged} has
+   *   not been called for that change yet. With this list, the exception applies as soon as a neighbour's goodbye
+   *   arrives. Its last messages must be requested right then, because it disconnects once its goodbye is confirmed.
    */
   mayGive(peer: PeerId, name: string, inside: readonly PeerId[] = []): boolean {
     if (name === MEMBERSHIP_REPLICA || !this.#members.isOutside(peer)) return true;
@@ -167,7 +168,10 @@ export class NonMemberSyncGate {
     }
   }
 
-  /** Whether a non-member has left by itself, as opposed to being removed or unknown. */
+  /**
+   * For a peer that is not currently a member: true if it left the group voluntarily, and false if another device
+   * removed it, or if this device has no record that it ever was a member.
+   */
   #hasLeft(peer: PeerId): boolean {
     return this.#members.members.has(peer) && !this.#members.isRemoved(peer);
   }

@@ -146,15 +146,19 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Waits for removals that may be on their way to this device, before it makes an invite link: a link readmits only
-   * devices whose removal its maker knew of. It requests nothing, and waits only if the group has just been opened, or
-   * a neighbour has announced data that have yet to arrive.
+   * Waits for removal statements that may be on their way to this device. Call it before creating an invite link,
+   * because an invite can readmit a removed device only if the inviter knew of the removal when creating the invite.
+   * This method sends no request of its own. It waits only if the group has just been opened, so that members may still
+   * be connecting, or if a neighbour has reported data that this device has yet to receive.
    */
   async awaitRemovals(): Promise<void> {
     const group = this.#group;
-    // Missing a removal takes at least two other devices: the remover and the removed one.
+    // This device can be unaware of a removal only if two other devices are involved: one that signed it, and one that
+    // was removed. With fewer other devices in the group, there is no removal to wait for.
     if (this.#peersAmong(group.people.flatMap(({ devices }) => devices)).length < 2) return;
-    // Let the node read its links first. The announcement may be there already, as from a node in the same process.
+    // Yield to the event loop, so that the node first processes the messages that it has already received. One of them
+    // may say that a neighbour has statements that this device lacks, as can happen when that neighbour runs in the
+    // same process.
     await new Promise<void>((resolve) => nextTurn(resolve));
     const withinMs = group.shell!.topic.neighbours.length > 0 ? CATCH_UP_MS : this.#openingMs;
     if (withinMs > 0) await group.caughtUp(withinMs);

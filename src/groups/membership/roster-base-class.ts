@@ -311,10 +311,16 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return open.filter(isOrphan).map(({ device }) => device);
   }
 
-  /** The grant under which the device signs its statements. */
+  /**
+   * A device has one grant for each time that it was admitted, and each statement that it signs names one of them as
+   * its authorisation. Returns the grant that the device's new statements should name.
+   */
   protected abstract signingGrantOf(device: PeerId): EvaluatedGrant | undefined;
 
-  /** The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. */
+  /**
+   * Returns two fields for a new statement by the device `by`: `place`, the id of the grant that authorises the device
+   * to sign the statement, and `count`, the statement's Lamport timestamp.
+   */
   protected abstract origin(by: PeerId, grantId?: string): { readonly place: string; readonly count: number };
 
   protected counted<S extends Statement>(type: S['type']): SignedStatement<S>[] {

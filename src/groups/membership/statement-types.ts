@@ -37,8 +37,9 @@ export interface Add extends Origin {
    */
   readonly knew?: number | undefined;
   /**
-   * In v3: the grant admits only messages with higher sequence numbers. It is set for a device that returns after it
-   * wrote as a reader, whose void messages would otherwise count under the new grant.
+   * In group protocol v3: only the admitted device's messages with a higher sequence number than this count under the
+   * grant. It is set when a device is admitted again after it wrote messages while its role was reader. Those messages
+   * never counted, and would otherwise start to count under the new grant.
    */
   readonly after?: number | undefined;
   /** In v3: the id of the succession that named the owner whom this statement's author recognises. */
@@ -106,8 +107,9 @@ export interface NewSecret extends Origin {
   readonly hash: string;
   readonly replaces: readonly string[];
   /**
-   * The first 8 bytes of the id of each grant that the author knew to have ended. A new secret can arrive ahead of
-   * those removals, and the list tells its receiver to withhold the secret from the removed devices
+   * Lists the grants whose devices must not get the new epoch secret: the first 8 bytes of the id of each grant that
+   * this statement's author knew a removal had ended. A member can receive the secret before it receives those
+   * removals, and this list keeps it from passing the secret on to the removed devices
    * (`access-and-rotation-policy.ts`).
    */
   readonly out?: Uint8Array | undefined;

@@ -1,9 +1,11 @@
 /**
- * Repairs a fork of this device's own log, which is accidental equivocation (docs/protocol/forks.md). A node that
- * unknowingly runs on an outdated copy of its data reuses sequence numbers, which version vectors do not reveal. So a
- * member's anti-entropy `hello` to a device includes the hash of that device's last message. On a mismatch the device
- * fetches the messages that the members hold under the reused numbers. It signs those and its own conflicting messages
- * again under new numbers, and the new messages replace the originals (`re-signed-copy-deduplication.ts`).
+ * Repairs a fork of this device's own message log: two different messages that it has accidentally signed with the same
+ * sequence number (docs/protocol/forks.md). A node does that if it unknowingly runs on an outdated copy of its data.
+ * Version vectors compare only sequence numbers, and so do not reveal a fork. A member's anti-entropy `hello` to a
+ * device therefore includes the hash of the last message that the member has from that device. If the hash does not
+ * match the device's own log, the device fetches the messages that other members hold under the reused numbers. It
+ * signs both those and its own conflicting messages again under new numbers, and the new messages replace the originals
+ * (`re-signed-copy-deduplication.ts`).
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';

@@ -1,13 +1,15 @@
 /**
- * Anti-entropy: pairwise, pull-based reconciliation of a group's replicas by summaries and deltas.
- * docs/protocol/anti-entropy.md specifies it. Sans-I/O.
+ * Anti-entropy: pairwise, pull-based reconciliation of a group's replicas. A summary, such as a version vector,
+ * describes a replica's content, and a delta is the data that one side lacks. docs/protocol/anti-entropy.md specifies
+ * the protocol. Sans-I/O.
  *
- *   - Neighbours send `hello` with a hash of their summaries. If it differs from this device's, one neighbour with that
- *     hash sends its summaries in a `have`.
- *   - A member that lacks something sends a `want` to one neighbour at a time, so the missing data arrive only once.
- *   - That neighbour sends the delta in `give` parts.
+ *   - Each neighbour sends `hello` with a hash of its summaries. If that hash differs from this device's own, one of
+ *   the neighbours that reported it sends its summaries in a `have`.
+ *   - A member that lacks data sends a `want` to one neighbour at a time, so the missing data arrive only once.
+ *   - That neighbour sends the delta, split into `give` messages.
  *
- * The membership log and the secrets come first, since they decide which other data count.
+ * The membership log and the epoch secrets are fetched before the other replicas, since they decide which other data
+ * count.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -139,7 +141,10 @@ export interface AntiEntropyPort {
   tipsFor?(peer: PeerId): readonly unknown[];
   /** Whether the peer may get deltas of this replica. */
   mayHave(peer: PeerId, name: string): boolean;
-  /** Whether the peer's deltas of this replica are accepted. If not, the peer gets no `want` for it. */
+  /**
+   * Whether this device accepts data from `peer` for the replica called `name`. If not, this device does not request
+   * that replica's data from the peer either (it sends no `want` message).
+   */
   mayGive(peer: PeerId, name: string): boolean;
   /**
    * Called when this device learns a neighbour's summaries, which describe the data that it has in each replica. The
@@ -410,8 +415,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Requests these replicas whatever the neighbours' summaries say. Call it when something else, such as a heartbeat,
-   * suggests that this device has missed data.
+   * Requests the named replicas from neighbours, even if the state that those neighbours last reported shows nothing
+   * new. Call it when there is other evidence, such as a member's heartbeat, that this device has missed data.
    * @param only the neighbours to ask. By default, all
    */
   missed(names: readonly string[], nowMs: number, only?: readonly PeerId[]): void {
@@ -665,8 +670,10 @@ export class AntiEntropy {
         has.set(name, { summary, unmerged: undefined });
         continue;
       }
-      // The answer would be dropped, so the `want` would time out again and again, and this device would never be
-      // caught up. The replica stays open, since the neighbour may yet turn out to be a member.
+      // Do not request this replica from a neighbour whose data this device would discard, because the neighbour is not
+      // known to be a member. The request (`want`) would time out again and again, and this device would never consider
+      // itself up to date. Keep the replica among those to be requested later, since the neighbour may yet turn out to
+      // be a member.
       if (!this.#port.mayGive(peer, name)) {
         this.#open.add(name);
         continue;

@@ -59,7 +59,10 @@ export class SharedMapWiring {
     this.replica = new SharedMap({ our, sign, isGenuine, mayWrite, changed }, maxBytes, saved);
   }
 
-  /** The map's values, by key. It is the same object until something changes. */
+  /**
+   * The values in the group's shared map, by key. Returns the same `Map` instance until an entry of the shared map is
+   * written or dropped.
+   */
   get values(): ReadonlyMap<string, unknown> {
     return this.replica.values;
   }

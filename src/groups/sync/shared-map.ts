@@ -54,9 +54,10 @@ export interface MapPort {
 }
 
 /**
- * The highest allowed value of a map entry's logical clock (`count`). For each key, the entry with the highest clock
- * wins, and among equal clocks the one whose author has the lowest id. So a modified client that signs this value holds
- * the key against all devices with higher ids, until it is removed.
+ * The highest allowed value of a shared map entry's logical clock (`count`). For each key, the entry with the highest
+ * clock wins, and among equal clocks the one whose author has the lowest id. So if a malicious member writes an entry
+ * with this clock value, no device with a higher id can overwrite that key until the entry's author is removed from the
+ * group.
  */
 const MAX_COUNT: number = 2 ** 40;
 
@@ -83,7 +84,10 @@ export class SharedMap implements Replica {
     for (const [row, entries] of inRows(saved)) this.#store(row, new Map(entries.map((entry) => [entry.key, entry])));
   }
 
-  /** The map's current values by key, without deleted ones. It is the same object until something changes. */
+  /**
+   * The shared map's current values by key, without the deleted keys. The result is cached, so the same `Map` instance
+   * is returned until an entry is written or dropped.
+   */
   get values(): ReadonlyMap<string, unknown> {
     const found = (): ReadonlyMap<string, unknown> =>
       new Map([...this.#newest].flatMap(([key, { value }]) => (value === null ? [] : [[key, value]])));

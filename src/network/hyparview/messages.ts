@@ -145,7 +145,10 @@ export type OverlayEffect =
   | { readonly type: 'Send'; readonly to: PeerId; readonly message: OverlayMessage }
   /** Send a request to the peer, and dial it first if there is no link. */
   | { readonly type: 'Connect'; readonly to: OverlayContact; readonly message: Join | Neighbor }
-  /** This topic no longer needs the link. Send what is queued first, and keep the link if something else needs it. */
+  /**
+   * This topic no longer needs the link to the peer. Send the messages that are queued for the peer, and then close the
+   * link, unless another topic or another part of the node still needs it.
+   */
   | { readonly type: 'Close'; readonly peer: PeerId }
   | { readonly type: 'SetTimer'; readonly timer: OverlayTimer; readonly delayMs: number }
   | { readonly type: 'Emit'; readonly event: OverlayEvent };

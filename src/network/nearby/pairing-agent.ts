@@ -1,6 +1,7 @@
 /**
- * The agent `nearby`, whose pokes carry the protocol of numeric-comparison-pairing.ts, by which two people authenticate
- * each other with a six-digit code. It runs only while the user searches the LAN for new people.
+ * The agent named `nearby`, which exchanges the messages of the pairing protocol with a peer, as pokes. In pairing, two
+ * people authenticate each other by checking that their screens show the same six-digit code (see
+ * numeric-comparison-pairing.ts). The agent runs only while the user is searching the local network for new people.
  */
 import * as z from 'zod/mini';
 import { poke, refuse } from '../../base/agent.ts';

@@ -45,9 +45,10 @@ export async function remoteConfig(
     if (refused !== undefined) throw refusal(peer, agent, refused);
   }
   let answer = await read(port, peer, topic, CONFIG_PATH);
-  // If the peer refuses `/~/gossip/config`, the path at which `withGossip` serves the config, try `/config`. Two kinds
-  // of config are served only at `/config`: the settings of the command `hearsay up`, and the config of a `node.join`
-  // topic on a node of release 9ff840f. That path is tried second, because an app may use it for something else.
+  // If the peer refuses `/~/gossip/config`, the path at which `withGossip` serves an agent's config, try `/config`. Two
+  // kinds of config are served only at `/config`: the settings of the command `hearsay up`, and the config of a
+  // `node.join` topic on a node of release 9ff840f. `/config` is tried second because it is not a reserved path, so an
+  // app may serve unrelated data there.
   if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, UNRESERVED_PATH);
   if ('config' in answer) return answer.config;
   if (change !== undefined) return change;

@@ -70,9 +70,10 @@ export async function restoreSeen(
 }
 
 /**
- * Yields the entries of an agent's seen-set as lines of JSON. No node may be using the directory.
+ * Yields the entries of an agent's seen-set as lines of JSON.
+ * @param dir a node's data directory, which no running node may be using
  * @param damaged called if the database was corrupt, and has been repaired or replaced
- * @throws HearsayError as {@link openStore}
+ * @throws HearsayError if {@link openStore} cannot open the directory
  */
 export async function* exportSeen(
   dir: string,
@@ -88,10 +89,12 @@ export async function* exportSeen(
 }
 
 /**
- * Adds the lines of JSON that {@link exportSeen} made to an agent's seen-set in the directory `dir`.
+ * Imports entries into an agent's seen-set, in the node's data directory `dir`. `lines` has one entry in JSON per line,
+ * as written by {@link exportSeen}.
  * @param damaged called if the database was corrupt, and has been repaired or replaced
- * @returns the number of entries
- * @throws HearsayError as {@link restoreSeen} and {@link openStore}
+ * @returns the number of entries read from `lines`
+ * @throws HearsayError the errors of {@link restoreSeen}, as for an invalid entry, and those of {@link openStore}, if
+ *   the database cannot be opened
  */
 export async function importSeen(
   dir: string,
@@ -108,8 +111,9 @@ export async function importSeen(
 }
 
 /**
- * Opens the store of a stopped node, and neither evicts nor expires any id. The node's limits are not saved, and may be
- * above the defaults. It applies them at its next start.
+ * Opens the store of a stopped node with the highest possible limits on the size and age of the seen-set, so that no
+ * rumor id is evicted or expires. The default limits could drop ids that the node would keep: it may be configured with
+ * higher ones, and that configuration is not saved on disk. The node enforces its own limits again at its next start.
  */
 function openWithoutEviction(dir: string, damaged: StoreOptions['damaged']): Promise<Store> {
   const limits = nodeLimits({ maxSeen: MAX_IDS, seenRetentionMs: Number.MAX_SAFE_INTEGER });

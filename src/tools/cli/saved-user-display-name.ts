@@ -12,8 +12,10 @@ import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { ask, isRunning } from './control-client.ts';
 
 /**
- * An empty file that marks the saved name as changed while the node was stopped. Passing that name to the node is not
- * enough: if it was passed before a rename on the page, the node takes it for unchanged, and the rename prevails.
+ * The name of an empty marker file, which means that the user changed their display name while the node was stopped. If
+ * the file exists, the command calls `node.rename` after the next start. Passing the name as a start option is not
+ * enough. Suppose that the node was started as "Ann", and renamed to "Bea" on the web page. If the user now changes
+ * back to "Ann", the node sees the same start option as before, and keeps "Bea".
  */
 const PENDING = 'name-pending';
 
@@ -45,8 +47,9 @@ export async function changeName(dir: string, name: string): Promise<void> {
 }
 
 /**
- * Saves the name that was given for a node that has just started, if any, and completes a change of name that was made
- * while the node was stopped.
+ * Call this right after the node has started. Saves `given`, the user's display name from the option `--name`, if there
+ * is one. If the user changed the display name while the node was stopped, this also applies the saved name to the
+ * running node.
  */
 export async function settleName(node: HearsayNode, dir: string, given: string | undefined): Promise<void> {
   await saveName(dir, given);

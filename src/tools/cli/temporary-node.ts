@@ -1,4 +1,4 @@
-/** Starts a node for the length of one command, in the directory of a node that is not running. */
+/** Starts a temporary node for the duration of one CLI command, on the data directory of a node that is not running. */
 import { setImmediate } from 'node:timers/promises';
 import type { Limits } from '../../base/limits.ts';
 import { createNode } from '../../node/create-node.ts';
@@ -9,8 +9,10 @@ import { note } from './terminal-output.ts';
 import type { Terminal } from './terminal-output.ts';
 
 /**
- * The highest value of each limit by which a node evicts stored data. The stopped node's limits are not saved, and may
- * be above the defaults. It applies them at its next start.
+ * Sets every limit that makes a node evict stored data to its maximum, for a temporary node that runs one command in
+ * the directory of a stopped node. The limits with which the stopped node ran are not saved on disk, and may be above
+ * the defaults, so the defaults could delete data that it would keep. The stopped node enforces its own limits again
+ * when it next starts.
  */
 const WITHOUT_EVICTION: Partial<Limits> = {
   maxPals: Number.MAX_SAFE_INTEGER,
@@ -20,13 +22,17 @@ const WITHOUT_EVICTION: Partial<Limits> = {
   maxPayloadWindowBytes: Number.MAX_SAFE_INTEGER,
 };
 
-/** Starts a node that does not listen, and that reports a damaged database on standard error. */
+/**
+ * Starts a node in the data directory `dir` for the duration of one CLI command. The node accepts no incoming
+ * connections. If its database turns out to be damaged, a warning is printed to standard error.
+ */
 export async function startTemporaryNode(dir: string, terminal: Terminal): Promise<HearsayNode> {
   const node = await createNode({ dir, listen: false, name: await readName(dir), limits: WITHOUT_EVICTION });
   node.events$.subscribe((event) => {
     if (event.type === 'damaged') note(terminal, event.error.message, 'yellow');
   });
-  // The node reports a repair in the turn after its start, and a quick command could close it before then.
+  // If the node found its database damaged while starting, it emits the `damaged` event in the next turn of the event
+  // loop. Wait for that turn, or a quick command could close the node before the warning is printed.
   await setImmediate();
   return node;
 }

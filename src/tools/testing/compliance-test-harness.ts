@@ -14,7 +14,7 @@ export interface TransportUnderTest {
   /** Returns a free address to listen on at each call, such as one with port 0 or a new name. */
   listenAddress(): string;
   /**
-   * How long a case waits for something that must happen, in ms.
+   * How long a test case waits for an expected result, such as the arrival of a message, before it fails, in ms.
    * @defaultValue 60,000 (enough for a slow machine under load)
    */
   readonly patienceMs?: number;
@@ -43,7 +43,10 @@ export interface CaseTools {
   dial(address: string): Promise<Connection>;
   /** Dials a listener made by `listen`, and returns both ends of the new connection. */
   connect(listening: Listening, signal?: AbortSignal): Promise<ConnectionPair>;
-  /** Waits for something that must happen. `what` completes the sentence "Expected …". */
+  /**
+   * Polls until `condition` returns true, and fails the test case if that takes too long.
+   * @param what describes the awaited result for the failure message, which reads "Expected <what>; it did not happen."
+   */
   until(condition: () => boolean, what: string): Promise<void>;
   /** Waits for an attempt to fail with `code`, and returns the error. `what` names the attempt. */
   rejects(attempt: Promise<unknown>, code: ErrorCode, what: string): Promise<HearsayError>;

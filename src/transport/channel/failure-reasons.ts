@@ -68,7 +68,7 @@ export function handshakeError(
   return new HearsayError('HEARSAY_HANDSHAKE_FAILED', { field, message, value: reason, cause });
 }
 
-/** Whether a dial reached something that does not speak hearsay. */
+/** Whether the error means that a dial failed because the server at that address does not speak hearsay's protocol. */
 export function isNotHearsay(error: unknown): boolean {
   return error instanceof HearsayError && error.code === 'HEARSAY_HANDSHAKE_FAILED' && error.value === 'not-hearsay';
 }

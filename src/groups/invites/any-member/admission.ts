@@ -81,9 +81,9 @@ export class Admission {
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
-    // This also waits until the group's pending changes are on disk: `handle.command` resolves only then. The statement
-    // that admits the newcomer may still be unsaved, and the newcomer must not get the group's credentials while a
-    // crash could lose that statement.
+    // Besides reading a value, the call to `handle.command` below waits until the group's pending changes are on disk.
+    // The statement that admits the newcomer may still be unsaved, and the newcomer must not get the group's
+    // credentials while a crash could lose that statement.
     let after: number | undefined;
     await handle.command((core) => void (after = core.membership.excludedUpTo(from)));
     const { members } = handle.shell!;

@@ -35,7 +35,11 @@ export interface LinkRequest {
   readonly key?: PeerId;
   readonly name?: string;
   readonly signatures?: readonly Uint8Array[];
-  /** The value of {@link Offer.after} that the newcomer has signed. */
+  /**
+   * Set if the newcomer was in the group before, and wrote messages while it had the read-only role. Its new grant
+   * applies only to messages with a higher sequence number than this, so that those stay void. The newcomer got the
+   * number from a member ({@link Offer.after}), and included it in the signed statement that admits it.
+   */
   readonly after?: number;
 }
 
@@ -45,7 +49,10 @@ export interface Offer extends InvitedTo {
   readonly context: Uint8Array;
   /** The signed grants of the link keys that can still admit somebody. */
   readonly grants: readonly Uint8Array[];
-  /** For a former reader with void messages: its new grant must exclude its messages up to this sequence number. */
+  /**
+   * Set if the joining device was in the group before, and wrote messages while its role was reader. Such messages must
+   * never count, so the device's new grant must exclude all its messages up to this sequence number.
+   */
   readonly after?: number;
 }
 

@@ -175,10 +175,13 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Saves the link key and the fields with which this device is about to sign its admission, so that an attempt after a
-   * crash, after a rename or at another member signs the same bytes.
-   * @param offered the field `after` of the member's offer
-   * @returns the fields to sign
+   * Records an attempt to join a group through an invite link, before this device signs the statement that admits it.
+   * It saves the link key, the user's display name, and the sequence number, if any, up to which the new grant excludes
+   * this device's earlier messages. A retry then signs the same bytes, even after a crash, after the user has changed
+   * their name, or when it asks a different member for admission.
+   * @param offered that sequence number, as sent by the member who is being asked. It is ignored if an earlier attempt
+   *   used the same link key
+   * @returns the display name and the sequence number to sign
    */
   async #noteAttempt({ id: key }: Identity, offered: unknown): Promise<{ name: string; after?: number }> {
     const { directory, node } = this.#port;

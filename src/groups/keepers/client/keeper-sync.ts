@@ -1,16 +1,17 @@
 /**
  * Store-and-forward synchronisation of a group's replicas through keepers: friends outside the group, each with an
- * encrypted store for it. Members do the same for each other with shared data that their app does not open.
- * docs/protocol/keepers.md specifies it, and calls a store a shelf. Sans-I/O.
+ * encrypted store for it. Members also act as keepers for each other, for shared data that their own app has not
+ * opened. docs/protocol/keepers.md specifies the protocol, and calls a store a shelf. Sans-I/O.
  *
  * A store has one chain, a hash-linked log, for each replica. It works like a Git branch on a server that cannot read
- * it: a member reads the items after its cursor, merges them, and appends the missing delta by compare-and-swap. If
- * another member was faster, it reads again.
+ * it: a member reads the items that it has not read yet, merges them into its replica, and appends the data that the
+ * chain lacks by compare-and-swap. If another member appended first, it reads again.
  *
- * An encrypted summary describes a chain's content, and its keyed hash, the mark, spares a member with the same content
- * from reading anything. A member that has read everything, and still lacks something that the summary names, uploads
- * its own summary. The next member then appends the delta. So a chain heals after the keeper has evicted items, lost
- * its disk, or lied.
+ * With each chain, the keeper stores an encrypted summary of the chain's content, such as a version vector, and a keyed
+ * hash of that summary, called `mark` in the code. A member whose own summary has the same hash need not read the
+ * chain. If a member has read the whole chain and still lacks data that the stored summary lists, it replaces that
+ * summary with its own. The next member then sees which data are missing, and appends them. So a chain heals after the
+ * keeper has evicted items, lost its disk, or lied.
  *
  * After a key rotation the group gets a new store. Members first read the old one to its end, and upload to the new one
  * only the data that the old one lacks.

@@ -68,7 +68,11 @@ export class V3State implements MembershipState {
   readonly #restrictions = new Map<string, SignedStatement<Restriction>[]>();
   readonly #releases = new Map<string, SignedStatement<Release>[]>();
   #adds = 0;
-  /** False if no statement that counts can make a message void: no restriction, and no `add` with `after`. */
+  /**
+   * Whether any statement that counts can make messages void. Two kinds can: a restriction, which gives a person the
+   * read-only role, and an `add` statement whose field `after` excludes the admitted device's earlier messages. If this
+   * is false, the search for void messages can be skipped.
+   */
   hasRestrictions = false;
 
   /** @param reign the id of the succession that named the owner whom this node recognises */
@@ -109,9 +113,10 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * The ranges of sequence numbers in which messages of the grant's device are void under this grant. There is one for
-   * each statement that made its user a reader, and one for the messages from before the grant, if its `add` statement
-   * excludes them with `after`.
+   * The ranges of sequence numbers for which this grant does not make its device's messages valid. There is one range
+   * for each statement that gave the device's user the read-only role `reader`, which spans the time in that role. If
+   * the `add` statement that made the grant has a sequence number in its field `after`, a further range covers all
+   * messages up to that number, which the device wrote before this admission.
    */
   coveredOf({ add, claimant, device }: GrantNode): readonly (readonly [after: number, upTo: number])[] {
     const restricted = (this.#restrictions.get(claimant.id) ?? []).map(({ id, statement }) => {
@@ -122,9 +127,12 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * Whether the message with this sequence number, by the grant's device, counts under this grant. The grant must
-   * count, and the number must be in none of its void ranges. If the grant was removed, each removal states the last
-   * sequence number that stays valid, and the message's number must not be higher.
+   * Whether the message with this sequence number, by the grant's device, counts under this grant. It does if all of
+   * the following hold:
+   * - The grant counts, and belongs to a device, not to a link key or a spare key.
+   * - The device did not write the message while its user's role was reader.
+   * - If the grant sets a sequence number after which it applies, the message's number is higher.
+   * - If the grant was removed, the message's number is at most the last one that each removal declares valid.
    */
   admits(grant: GrantNode, number: number): boolean {
     if (!this.exists(grant) || grant.isKey) return false;

@@ -30,9 +30,12 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
 }
 
 /**
- * Evaluates the membership log in the given reign, and then in each reign to which the device moves without asking its
- * user: after the owner has named a successor, or after another device of the user accepted a proposal.
- * @param device without it, only handovers are followed
+ * Computes the group's membership under the owner of the given reign, and then follows each change of owner that
+ * `device` accepts without asking its user. There are two such cases: the current owner has named the next one, or
+ * another device of the same user has accepted a proposal for a new owner. Returns the membership under the last owner
+ * reached.
+ * @param device the device whose view is computed. If omitted, a change of owner is followed only if the current owner
+ *   signed it
  */
 export function evaluateFrom(tree: GrantTree, reign: string, device?: PeerId): V3State {
   for (let state = new V3State(tree, reign), seen = new Set([reign]); ;) {
@@ -43,18 +46,29 @@ export function evaluateFrom(tree: GrantTree, reign: string, device?: PeerId): V
   }
 }
 
-/** A removal that counts under the owner whom a takeover replaced, and whose author has lost the role for it since. */
+/**
+ * A removal that stopped counting because of a takeover, which is a change of the group's owner that the previous owner
+ * did not sign. The removal counts under the previous owner, but the roles that the takeover assigns do not allow the
+ * removal's author to make it.
+ */
 export interface DroppedRemoval {
   readonly removal: SignedStatement<Removal>;
   readonly takeover: SignedStatement<Succession>;
-  /** The membership log as those evaluate it who have not followed the takeover. */
+  /**
+   * The members and roles as computed by devices that have not accepted the change of owner in `takeover`. In this
+   * state, `removal` still counts.
+   */
   readonly before: V3State;
 }
 
 /**
- * Finds the removals that the takeovers leading to this state's reign have dropped, because their proposers had not
- * seen them. It omits a removal that keeps the takeover itself: its author removed the proposer knowingly, and users
- * settle that dispute by whom they follow.
+ * Finds the removals that stopped counting because of a takeover, which is a change of the group's owner that the
+ * previous owner did not sign. Such a removal counted under the previous owner, but the member who proposed the
+ * takeover had not seen it, and the new roles do not allow it. Every takeover on the way to the owner in `state` is
+ * checked.
+ *
+ * A removal is omitted if its `keeps` field lists the takeover. Its author then knew of the takeover when removing the
+ * member who proposed it, and each user settles that dispute by choosing which owner to accept.
  */
 export function droppedRemovals(state: V3State): readonly DroppedRemoval[] {
   const { tree, counted, authority } = state;
@@ -87,8 +101,12 @@ export function droppedRemovals(state: V3State): readonly DroppedRemoval[] {
 }
 
 /**
- * The state to which a device returns if its user proposed a takeover without knowing that they had been removed. A
- * remover who is no member in `state` cannot cause that, or a stolen device could end any takeover at any later time.
+ * Handles the case that the user of `device` proposed a takeover of the group's ownership, unaware of having been
+ * removed from the group. Returns the membership state without that takeover, in which the removal counts and to which
+ * the device must revert, or `undefined` if the case does not apply.
+ *
+ * The removal is considered only if its author is still a member in `state`. Otherwise a stolen device that has been
+ * removed could undo any takeover at any later time, by signing a removal of the member who proposed it.
  */
 export function stateBeforeOwnTakeover(state: V3State, device: PeerId): V3State | undefined {
   const { tree } = state;

@@ -1,6 +1,7 @@
 /**
- * The address book: for each peer its newest signed record and the addresses that worked, and for each topic its known
- * members. It lives in memory; record-signing-and-persistence.ts persists it.
+ * The address book. For each peer, it holds the peer's newest signed address record, and the addresses at which this
+ * node has reached it. For each topic, it holds the known members. The book is kept in memory, and
+ * record-signing-and-persistence.ts saves it to disk.
  */
 import * as z from 'zod/mini';
 import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';

@@ -17,7 +17,10 @@ export class MemberCommands {
     this.#group = group;
   }
 
-  /** Drops the pending confirmation, because the user typed something else. */
+  /**
+   * Cancels a command such as `/remove` or `/leave` that is waiting for the user to confirm it by typing it again. Call
+   * this when the user types a different line instead.
+   */
   cancelConfirmation(): void {
     this.#asked = undefined;
   }

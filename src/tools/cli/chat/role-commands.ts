@@ -24,7 +24,10 @@ export class RoleCommands {
     return this.#last?.roles !== undefined;
   }
 
-  /** Drops the pending confirmation, because the user typed something else. */
+  /**
+   * Some chat commands about roles run only once the user confirms them by typing them a second time. This cancels the
+   * command that awaits confirmation, if any. Call it when the user sends a chat message instead.
+   */
   cancelConfirmation(): void {
     this.#asked = undefined;
   }
