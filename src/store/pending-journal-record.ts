@@ -37,18 +37,20 @@ export class CommitBatch {
   readonly #port: BatchPort;
   readonly #agents = new Map<string, AgentChanges>();
   /**
-   * The changes of the agent that was last added to this batch, cached because most of a batch belongs to one agent.
+   * The changes of the agent that was last added to this journal record, cached because a record usually belongs to one
+   * agent.
    */
   #last: AgentChanges | undefined;
   /**
-   * For each event in this batch, the callback to call once the write to the journal has succeeded or failed. `place`
-   * is the index of that event's rumors in the batch's list of rumors (`#rumors`), or `undefined` if it has none.
+   * For each event in this journal record, the callback to call once the write to the journal has succeeded or failed.
+   * `place` is the index of that event's rumors in the record's list of rumors (`#rumors`), or `undefined` if it has
+   * none.
    */
   readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
   readonly #rumors: JournalRecord['rumors'][number][] = [];
   /**
-   * The values that this batch writes for the node itself, not for an agent, such as the address book. An empty value
-   * deletes its key.
+   * The values that this journal record writes for the node itself, not for an agent, such as the address book. An
+   * empty value deletes its key.
    */
   readonly values: Map<string, Uint8Array> = new Map();
   /**
@@ -104,7 +106,7 @@ export class CommitBatch {
   }
 
   /**
-   * Reports the outcome of writing this batch to the journal, by calling the callback of each event in the batch.
+   * Reports the outcome of writing this record to the journal, by calling the callback of each event in it.
    * @param rumorsAt for each event that logged rumors, the position in the journal at which they were written
    */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {

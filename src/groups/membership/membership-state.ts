@@ -29,8 +29,8 @@ export interface MembershipState {
   /** The statements that count. */
   readonly counted: ReadonlyMap<string, SignedStatement>;
   /**
-   * The statements that members store and forward. They include some that do not count now, but would if a removal were
-   * replaced or stopped counting.
+   * The statements that members store and forward. They include some that do not count now, because a statement that
+   * arrives later can make them count, for example by invalidating the removal of their author.
    */
   readonly stored: ReadonlyMap<string, SignedStatement>;
 }

@@ -370,8 +370,8 @@ export class MembershipWriter {
   /**
    * Signs any missing statements that this device makes automatically. These include its profile, and the `agree` that
    * confirms which person it belongs to. It also signs a removal of a device that has left, which could otherwise still
-   * cancel its own goodbye. And it replaces a removal that no longer counts, as when that removal's author was removed
-   * concurrently.
+   * cancel its own goodbye. And it signs anew a removal that no longer counts, as when that removal's author was
+   * removed concurrently.
    */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;
