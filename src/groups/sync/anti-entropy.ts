@@ -4,7 +4,7 @@
  * the protocol. Sans-I/O.
  *
  *   - Each neighbour sends `hello` with a hash of its summaries. If that hash differs from this device's own, one of
- *   the neighbours that reported it sends its summaries in a `have`.
+ *     the neighbours that reported it sends its summaries in a `have`.
  *   - A member that lacks data sends a `want` to one neighbour at a time, so the missing data arrive only once.
  *   - That neighbour sends the delta, split into `give` messages.
  *

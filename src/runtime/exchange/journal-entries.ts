@@ -7,12 +7,15 @@
  * known rumor. A Cursor entry saves a pal's position in the topic's log. A Number entry states the sequence number of
  * the next rumor in that log. Their fields, by byte offset:
  *
- *     0  u8   the type of entry 1  u8   Rumor and Offer: the hops that the rumor has left at this node, and the flag
- * {@link STAYS} if it is never forwarded 2  u16  Rumor: the sender's column in the rumor table, plus 1; Cursor: the
- * pal's column there; Number: 1 if the rumors that follow may be sent to every peer (`tell: 'anybody'`) 4  u32  the
- * length in bytes of the variable data at the end of the entry 8  Rumor and Offer: 16 bytes of the rumor's id, then its
- * body Cursor: the position as an f64, then the pal's peer id Number: the sequence number as an f64, then the rumor's
- * arrival time
+ *     0  u8   the type of entry
+ *     1  u8   Rumor and Offer: the hops that the rumor has left at this node, and the flag
+ *             {@link STAYS} if it is never forwarded
+ *     2  u16  Rumor: the sender's column in the rumor table, plus 1; Cursor: the pal's column there;
+ *             Number: 1 if the rumors that follow may be sent to every peer (`tell: 'anybody'`)
+ *     4  u32  the length in bytes of the variable data at the end of the entry
+ *     8  Rumor and Offer: 16 bytes of the rumor's id, then its body
+ *        Cursor: the position as an f64, then the pal's peer id
+ *        Number: the sequence number as an f64, then the rumor's arrival time
  *
  * A checkpoint, a snapshot of the rumor table (checkpoint.ts), is saved as the body of an Offer entry for the id 0,
  * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know

@@ -2,14 +2,15 @@
  * The wire format of rumors (docs/protocol/topics.md): a frame is a sequence of records. The journal stores rumors in
  * the same layout.
  *
- *     0  u8   kind
+ *     0  u8   kind: 1 Rumor, 2 Offer, 3 Lost, 4 Want, 5 Ack
  *     1  u8   hops: how much further the receiver may forward the rumor
  *     2  u16  0
- *     4  u32  bytes of the body; an Ack or a Lost (missed rumors) has its count here, and ends after it
+ *     4  u32  length: the bytes of the body. An Ack or a Lost has its count here instead, and ends after it
  *     8  16 B the first half of the rumor's id
  *    24  body: a byte with the length of the mark, the mark, the payload. Only a Rumor has one
  *
- * Records of other kinds are extensions: `length` bytes follow the length field, and a reader may skip them.
+ * A record of a kind above 5 is an extension, which a reader may skip. It has only the first 8 bytes of this layout,
+ * followed by `length` bytes of its own.
  *
  * Numbers are little-endian. Every Rumor and Offer takes the next sequence number of its subscription. Sans-I/O.
  */

@@ -1,15 +1,17 @@
 /**
  * The key layout of the database. Keys are binary, with big-endian integers, so that LevelDB's order is chronological.
  *
- *     h schema                           the version of the database's schema, in ASCII digits h migrating
- * during a schema migration: the last key that has been migrated h incarnation                      a random id of 16
- * bytes; a new one tells pals that the database was lost h bringers                         a secret of 8 bytes, see
- * below m <key>                            a node-wide value a <length> <agent> ran             the one-byte number by
- * which the seen-log refers to the agent a <length> <agent> saved <key>     a saved value a <length> <agent> timer
- * <wire>    a timer's deadline, ms since 1970 as a double a <length> <agent> handed          the agent has processed
- * its rumors up to this number, a double s <bucket> <sequence>              a batch of the seen-log, see
- * seen/id-record.ts j <position>                       a journal record, only in IndexedDB or a database that the app
- * supplied
+ *     h schema                           the version of the database's schema, in ASCII digits
+ *     h migrating                        during a schema migration: the last key that has been migrated
+ *     h incarnation                      a random id of 16 bytes; a new one tells pals that the database was lost
+ *     h bringers                         a secret of 8 bytes, see below
+ *     m <key>                            a node-wide value
+ *     a <length> <agent> ran             the one-byte number by which the seen-log refers to the agent
+ *     a <length> <agent> saved <key>     a saved value
+ *     a <length> <agent> timer <wire>    a timer's deadline, ms since 1970 as a double
+ *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double
+ *     s <bucket> <sequence>              a batch of the seen-log, see seen/id-record.ts
+ *     j <position>                       a journal record, only in IndexedDB or a database that the app supplied
  *
  * The secret under `bringers` has two uses. It keys the hash by which the seen-set records which peer sent each rumor.
  * It also scrambles the header of each journal record, so that a peer cannot forge a record inside a rumor.

@@ -1,10 +1,11 @@
 /**
  * The binary format of an id record: one entry of the seen-set, as the journal and the seen-log store it.
  *
- *     32 bytes  the rumor's id 1 byte    bits 7-4: the most hops that any copy of the rumor had left; bits 3-2:
- * reserved, zero; bit 1: this node has published or forwarded the rumor; bit 0: the agent has received it 2 bytes
- * hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts 1 byte    a number that stands for the
- * agent that saw the rumor, see agent-state-persistence.ts
+ *     32 bytes  the rumor's id
+ *     1 byte    bits 7-4: the most hops that any copy of the rumor had left; bits 3-2: reserved, zero;
+ *               bit 1: this node has published or forwarded the rumor; bit 0: the agent has received it
+ *     2 bytes   hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
+ *     1 byte    a number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  *
  * Sans-I/O.
  */

@@ -2,8 +2,9 @@
  * The handshake of a secure channel, from the first byte to two ciphers (docs/protocol/links.md#handshake). It takes
  * three messages of at most 1 KiB:
  *
- *   dialler → hello (version-negotiation.ts)   ← Noise message 2, with a certificate   → Noise message 3, with a
- *   certificate
+ *     1. dialler → responder: the hello, which holds Noise message 1 (version-negotiation.ts)
+ *     2. responder → dialler: Noise message 2, with a certificate
+ *     3. dialler → responder: Noise message 3, with a certificate
  *
  * The hello lists the dialler's link protocol versions. If version 2 is among them, the responder appends its own
  * version to its certificate. Whatever else follows a certificate is for future versions.
