@@ -28,11 +28,16 @@ const WITHOUT_EVICTION: Partial<Limits> = {
  */
 export async function startTemporaryNode(dir: string, terminal: Terminal): Promise<HearsayNode> {
   const node = await createNode({ dir, listen: false, name: await readName(dir), limits: WITHOUT_EVICTION });
+  await reportDamage(node, terminal);
+  return node;
+}
+
+/** Reports on standard error that a node has found its database damaged. Call it right after `createNode`. */
+export async function reportDamage(node: HearsayNode, terminal: Terminal): Promise<void> {
   node.events$.subscribe((event) => {
     if (event.type === 'damaged') note(terminal, event.error.message, 'yellow');
   });
   // If the node found its database damaged while starting, it emits the `damaged` event in the next turn of the event
   // loop. Wait for that turn, or a quick command could close the node before the warning is printed.
   await setImmediate();
-  return node;
 }

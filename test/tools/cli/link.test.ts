@@ -1,4 +1,6 @@
 /** `hearsay link`, on the device that a person has and on the new one. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { createNode } from '../../../src/index.ts';
 import type { HearsayNode } from '../../../src/index.ts';
@@ -52,4 +54,18 @@ test('a node that nobody can reach says so, and goes on', async () => {
     errors: [expect.stringMatching(/HEARSAY_NO_ADDRESS/)],
   });
   expect((await run(['status', '-d', dir])).output.join()).toContain(ann.id);
+});
+
+test('`link` reports that it has repaired a damaged database, on both devices', async () => {
+  const [dir, next] = [newDir(), newDir()];
+  for (const one of [dir, next]) {
+    await (await start(one)).close();
+    writeFileSync(join(one, 'db', 'CURRENT'), 'damaged');
+  }
+  const laptop = hearsay('link', '-d', dir, '-a', 'localhost');
+  const accepted = run(['link', await laptop.line(), '-d', next]);
+  await answer(laptop, 1, 'yes');
+  const { errors } = await accepted;
+  await end(laptop);
+  expect([laptop.errors, errors.join()]).toEqual(Array(2).fill(expect.stringContaining('The database was damaged')));
 });
